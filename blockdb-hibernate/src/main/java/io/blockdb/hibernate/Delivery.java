@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -91,22 +92,37 @@ final class Delivery implements AutoCloseable {
                     return;
                 }
             }
-            Duration pause =
-                    schedule == null ? CHECK_INTERVAL : Collections.min(List.of(CHECK_INTERVAL, schedule.interval()));
-            do {
-                attempt(schedule == null ? "" : "the scheduled reconciliation has failed: ", this::reconcileIfDue);
-            } while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS));
+            long pause = 0;
+            while (!closed.await(pause, TimeUnit.MILLISECONDS)) {
+                pause = check();
+            }
         } catch (InterruptedException e) {
             report("the initial load and the scheduled reconciliations have ended, because their thread was"
                     + " interrupted: call reconcile");
         }
     }
 
+    /**
+     * Updates what is known about the relay's tables and the last reconciliation, runs one if it is due, and returns
+     * the next pause in milliseconds.
+     */
+    private long check() {
+        Schedule due = schedule;
+        long pause = Collections.min(List.of(CHECK_INTERVAL, due == null ? CHECK_INTERVAL : due.interval()))
+                .toMillis();
+        if (!attempt("", relayTables::refresh) || !attempt("", this::readReconciled)) {
+            return Math.min(pause, RETRY_MILLIS);
+        }
+        if (due == null || attempt("the scheduled reconciliation has failed: ", () -> reconcileIfDue(due))) {
+            problem = null;
+        }
+        return pause;
+    }
+
     /** Runs a step, and returns whether it has succeeded. A failure becomes the problem, after the given context. */
     private boolean attempt(String context, Runnable step) {
         try {
             step.run();
-            problem = null;
             return true;
         } catch (RuntimeException e) {
             report(context + (e instanceof LedgerException ? String.valueOf(e.getMessage()) : e.toString()));
@@ -142,11 +158,9 @@ final class Delivery implements AutoCloseable {
         return oldest;
     }
 
-    private void reconcileIfDue() {
+    private void reconcileIfDue(Schedule due) {
         synchronized (reconciliationLock) {
-            Instant last = readReconciled();
-            Schedule due = schedule;
-            if (due == null || !due.isDue(last)) {
+            if (!due.isDue(Objects.requireNonNullElse(reconciled, Instant.EPOCH))) {
                 return;
             }
             Reconciliation reconciliation = reconciliation(prepare(), () -> {

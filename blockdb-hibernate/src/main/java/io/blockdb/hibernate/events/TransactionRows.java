@@ -172,7 +172,7 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         clear();
     }
 
-    /** Adds a table's changes to those for the outbox or, if it is not the relay's table, its name to the foreign ones. */
+    /** Adds a table's changes to those for the outbox or, if the table is not the relay's, its name to the foreign. */
     private void collect(RecordedTable table, List<RowChange> ofTable, List<RowChange> changes, Set<String> foreign)
             throws SQLException {
         if (ofTable.isEmpty()) {

@@ -125,8 +125,8 @@ final class ColumnChoice {
     }
 
     /**
-     * Throws if an exclusion, an inclusion or a table name in the settings has matched nothing. A misspelt exclusion would otherwise
-     * permanently record data that was meant to be left out.
+     * Throws if an exclusion, an inclusion or a table name in the settings has matched nothing. A misspelt exclusion
+     * would otherwise permanently record data that was meant to be left out.
      */
     void requireAllMatched() {
         Set<String> unknown = new TreeSet<>(choice.excluded());

@@ -72,7 +72,8 @@ record Column(
 
     private static boolean isLarge(Product product, String type, int precision) {
         return switch (product) {
-            case H2 -> type.endsWith("large object");
+            case H2 ->
+                type.endsWith("large object") || (type.equals("binary varying") && precision > ColumnType.LENGTH_MAX);
             case MYSQL -> type.matches("(medium|long)(blob|text).*|json");
             case POSTGRESQL ->
                 type.matches("bytea|text|jsonb?|xml") || (type.equals("varchar") && precision > ColumnType.LENGTH_MAX);

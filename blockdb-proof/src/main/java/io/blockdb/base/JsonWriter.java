@@ -32,7 +32,9 @@ public final class JsonWriter {
      */
     private static final int FLUSH_THRESHOLD_BYTES = 32 << 10;
 
-    private final ByteWriter buffer = new ByteWriter(2 << 10);
+    /** The initial size holds a typical state proof without growing. */
+    private final ByteWriter buffer = new ByteWriter(8 << 10);
+
     private final OutputStream out;
 
     /** A JSON document, such as a proof, that can write itself to a {@link JsonWriter}. */
@@ -70,7 +72,18 @@ public final class JsonWriter {
 
     /** Writes JSON text verbatim, without escaping. */
     public JsonWriter raw(String json) {
-        buffer.bytes(json.getBytes(UTF_8));
+        // Most texts are a few ASCII characters, which are copied without a temporary array.
+        int start = buffer.grow(json.length());
+        byte[] array = buffer.array();
+        int allBits = 0;
+        for (int i = 0; i < json.length(); i++) {
+            allBits |= json.charAt(i);
+            array[start + i] = (byte) json.charAt(i);
+        }
+        if (allBits >= 0x80) {
+            buffer.truncate(start);
+            buffer.bytes(json.getBytes(UTF_8));
+        }
         return this;
     }
 
@@ -116,15 +129,21 @@ public final class JsonWriter {
 
     /** Writes a comma, and a field whose value is an array of base64-encoded hashes. */
     public void hashes(String name, List<Hash> hashes) throws IOException {
-        list(name, hashes.stream().map(Hash::toBytes).toList());
+        name(name).raw("[");
+        for (int i = 0; i < hashes.size(); i++) {
+            raw(i == 0 ? "" : ",").base64(hashes.get(i).toBytes());
+        }
+        raw("]");
     }
 
     /** Writes bytes as a quoted base64 string. */
     public void base64(byte[] bytes) throws IOException {
         buffer.u8('"');
         for (int at = 0; at < bytes.length; at += BASE64_CHUNK_BYTES) {
-            buffer.bytes(Base64.getEncoder()
-                    .encode(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + BASE64_CHUNK_BYTES))));
+            byte[] chunk = bytes.length <= BASE64_CHUNK_BYTES
+                    ? bytes
+                    : Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + BASE64_CHUNK_BYTES));
+            buffer.bytes(Base64.getEncoder().encode(chunk));
             if (buffer.size() >= FLUSH_THRESHOLD_BYTES) {
                 drain();
             }

@@ -1,6 +1,9 @@
 package io.blockdb.base;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +18,14 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class Utf8 {
     private static final char REPLACEMENT = 0xfffd;
+
+    /** The bits that are 0 in eight bytes of ASCII. */
+    private static final long HIGH_BITS = 0x8080_8080_8080_8080L;
+
+    /** Creates its handle at the first validation, so that programs that only decode or encode start faster. */
+    private static final class Words {
+        static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
+    }
 
     private Utf8() {}
 
@@ -69,6 +80,9 @@ public final class Utf8 {
             int b = bytes[i];
             if (b >= 0) {
                 i++;
+                while (to - i >= Long.BYTES && ((long) Words.LONG.get(bytes, i) & HIGH_BITS) == 0) {
+                    i += Long.BYTES;
+                }
                 continue;
             }
             int length = lengthAt(bytes, i, to);

@@ -1,7 +1,5 @@
 package io.blockdb.proof;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.base.Hash;
 import io.blockdb.base.JsonWriter;
 import java.io.IOException;
@@ -103,15 +101,11 @@ public record Bundle(List<Part> parts) {
 
         static Part read(JsonReader reader) throws MalformedException {
             Receipt outcome = Receipt.read(reader.field('{', "outcome"));
-            String previous = reader.field(',', "previous").stringOrNull();
-            List<byte[]> entries = new ArrayList<>();
-            for (String entry : reader.field(',', "entries").strings()) {
-                entries.add(CanonicalBase64.decode(entry, "entries"));
-            }
-            List<Hash> path = Receipt.hashes(reader.field(',', "path").strings(), "path");
+            byte[] previous = reader.field(',', "previous").bytesOrNull("previous");
+            List<byte[]> entries = reader.field(',', "entries").list(each -> each.bytes("entries"));
+            List<Hash> path = reader.field(',', "path").hashes("path");
             reader.expect('}');
-            return new Part(
-                    outcome, previous == null ? null : CanonicalBase64.decode(previous, "previous"), entries, path);
+            return new Part(outcome, previous, entries, path);
         }
 
         /** Returns the part as one JSON object without white space. */
@@ -154,12 +148,7 @@ public record Bundle(List<Part> parts) {
      * rest of the JSON is not checked.
      */
     public static boolean isBundle(byte[] json) {
-        try {
-            new JsonReader(new String(json, UTF_8)).field('{', "bundle");
-            return true;
-        } catch (MalformedException e) {
-            return false;
-        }
+        return JsonReader.beginsWithField(json, "bundle");
     }
 
     /**
@@ -169,7 +158,7 @@ public record Bundle(List<Part> parts) {
      * @throws MalformedException if the JSON is not a well-formed bundle
      */
     public static Bundle parse(byte[] json) throws MalformedException {
-        JsonReader reader = new JsonReader(JsonReader.decode(json));
+        JsonReader reader = JsonReader.of(json);
         Receipt.checkVersion("bundle version", reader.field('{', "bundle").number(), VERSION);
         reader.field(',', "parts").expect('[');
         List<Part> parts = new ArrayList<>();

@@ -1,6 +1,5 @@
 package io.blockdb.proof;
 
-import java.util.Arrays;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
@@ -10,15 +9,22 @@ final class CanonicalBase64 {
 
     /** Returns the decoded bytes, or null if the text is not canonical base64. */
     static byte @Nullable [] decode(String text) {
+        if (text.length() % 4 != 0) {
+            return null; // The JDK's decoder does not insist on padding.
+        }
         byte[] bytes;
         try {
             bytes = Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException e) {
             return null;
         }
-        // Only a final group of one or two bytes has non-canonical encodings: without padding, or with unused bits set.
-        byte[] last = Arrays.copyOfRange(bytes, bytes.length - bytes.length % 3, bytes.length);
-        return text.length() == (bytes.length + 2) / 3 * 4 && text.endsWith(encode(last)) ? bytes : null;
+        // The last digit of a final group of one byte has four unused bits, and that of two bytes two. They must be 0.
+        boolean canonical = switch (bytes.length % 3) {
+            case 1 -> "AQgw".indexOf(text.charAt(text.length() - 3)) >= 0;
+            case 2 -> "AEIMQUYcgkosw048".indexOf(text.charAt(text.length() - 2)) >= 0;
+            default -> true;
+        };
+        return canonical ? bytes : null;
     }
 
     /**

@@ -24,7 +24,7 @@ public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
      * @throws MalformedException if the JSON is not a well-formed consistency proof
      */
     public static GrowthProof parse(byte[] json) throws MalformedException {
-        JsonReader reader = new JsonReader(JsonReader.decode(json));
+        JsonReader reader = JsonReader.of(json);
         GrowthProof proof = read(reader);
         reader.end();
         return proof;
@@ -47,7 +47,7 @@ public record GrowthProof(ConsistencyProof proof, @Nullable String checkpoint) {
                 switch (name) {
                     case "old_size" -> oldSize = reader.number();
                     case "new_size" -> newSize = reader.number();
-                    case "proof" -> path = Receipt.hashes(reader.strings(), name);
+                    case "proof" -> path = reader.hashes(name);
                     case "checkpoint" -> checkpoint = reader.string();
                     default -> throw new MalformedException("consistency proof has the unknown field '" + name + "'");
                 }

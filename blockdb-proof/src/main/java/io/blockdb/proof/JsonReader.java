@@ -1,5 +1,8 @@
 package io.blockdb.proof;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
 import io.blockdb.base.Utf8;
@@ -12,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * space around the value, and only numbers that match {@code 0|[1-9][0-9]*} up to 2^53 - 1. A general-purpose parser is
  * not used, because its lenient features would have to be found and disabled in each of its releases.
  *
+ * <p>The parser works on the bytes of UTF-8, and decodes only the strings that are not ASCII. Decoding the whole
+ * document would convert all of its base64 to UTF-16, because each signed note contains a dash outside Latin-1.
+ *
  * <p>Threading: not thread-safe.
  *
  * @hidden
@@ -20,12 +26,35 @@ import org.jspecify.annotations.Nullable;
 public final class JsonReader {
     private static final int ESCAPED_DIGITS = 4;
 
+    /** Stands for a lone surrogate of a Java string, which has no encoding. No valid UTF-8 contains this byte. */
+    private static final char LONE_SURROGATE = 0xff;
+
+    /** The UTF-8 of the document, with one character for each byte. Unlike an array, a string has fast searches. */
     private final String text;
 
+    /** The offset of the next byte. */
     private int position;
 
     public JsonReader(String text) {
-        this.text = text;
+        byte[] utf8 = Utf8.encode(text);
+        this.text = utf8 != null ? new String(utf8, ISO_8859_1) : markLoneSurrogates(text);
+    }
+
+    private JsonReader(byte[] utf8) {
+        this.text = new String(utf8, ISO_8859_1);
+    }
+
+    /** Encodes a text with lone surrogates in the form of {@link #text}, so that the parser rejects them in place. */
+    private static String markLoneSurrogates(String text) {
+        StringBuilder marked = new StringBuilder();
+        text.codePoints().forEach(c -> {
+            if (Character.getType(c) == Character.SURROGATE) {
+                marked.append(LONE_SURROGATE);
+            } else {
+                marked.append(new String(Character.toString(c).getBytes(UTF_8), ISO_8859_1));
+            }
+        });
+        return marked.toString();
     }
 
     /**
@@ -40,7 +69,20 @@ public final class JsonReader {
 
     /** Creates a reader over JSON in UTF-8, and rejects bytes that are not valid UTF-8. */
     public static JsonReader of(byte[] utf8) throws MalformedException {
-        return new JsonReader(decode(utf8));
+        if (!Utf8.isValid(utf8, 0, utf8.length)) {
+            throw new MalformedException("it is not UTF-8");
+        }
+        return new JsonReader(utf8);
+    }
+
+    /** Returns whether JSON in UTF-8 begins with an object whose first field has this name. Checks nothing else. */
+    static boolean beginsWithField(byte[] utf8, String name) {
+        try {
+            new JsonReader(utf8).field('{', name);
+            return true;
+        } catch (MalformedException e) {
+            return false;
+        }
     }
 
     /** Returns the value of a mandatory field, or reports the field as missing if the value is null. */
@@ -51,17 +93,9 @@ public final class JsonReader {
         return value;
     }
 
-    /** Decodes UTF-8 strictly. */
-    static String decode(byte[] utf8) throws MalformedException {
-        String text = Utf8.decode(utf8);
-        if (text == null) {
-            throw new MalformedException("it is not UTF-8");
-        }
-        return text;
-    }
-
     private MalformedException malformed(String what) {
-        return new MalformedException("not the JSON of a proof: " + what + " at character " + position);
+        int characters = Utf8.characters(text.substring(0, position).getBytes(ISO_8859_1), 0, position);
+        return new MalformedException("not the JSON of a proof: " + what + " at character " + characters);
     }
 
     private char next() throws MalformedException {
@@ -72,9 +106,13 @@ public final class JsonReader {
     }
 
     private void skipWhiteSpace() {
-        while (position < text.length() && " \t\r\n".indexOf(text.charAt(position)) >= 0) {
+        while (position < text.length() && isWhiteSpace(text.charAt(position))) {
             position++;
         }
+    }
+
+    private static boolean isWhiteSpace(char c) {
+        return c == ' ' || c == '\t' || c == '\r' || c == '\n';
     }
 
     /** Consumes the expected character, and any white space before it. */
@@ -112,28 +150,30 @@ public final class JsonReader {
         }
         StringBuilder string = new StringBuilder(plain);
         for (char c; (c = next()) != '"'; ) {
-            if (c < 0x20) {
+            if (c != '\\') {
                 throw malformed("an unescaped control character");
             }
-            string.append(c == '\\' ? escaped() : c).append(plainCharacters());
+            string.append(escaped()).append(plainCharacters());
         }
         checkSurrogates(string);
         return string.toString();
     }
 
-    /** Consumes and returns a run of string characters that need neither unescaping nor a surrogate check. */
-    private String plainCharacters() {
+    /** Consumes and decodes the bytes of a string up to the next quote, backslash or control character. */
+    private String plainCharacters() throws MalformedException {
         int from = position;
         int end = from;
-        while (end < text.length() && isPlain(text.charAt(end))) {
-            end++;
+        int allBits = 0;
+        for (char c; end < text.length() && (c = text.charAt(end)) >= 0x20 && c != '"' && c != '\\'; end++) {
+            allBits |= c;
         }
         position = end;
-        return text.substring(from, end);
-    }
-
-    private static boolean isPlain(char c) {
-        return c >= 0x20 && c != '"' && c != '\\' && c < Character.MIN_SURROGATE;
+        String run = text.substring(from, end);
+        String decoded = allBits < 0x80 ? run : Utf8.decode(run.getBytes(ISO_8859_1));
+        if (decoded == null) {
+            throw malformed("a lone surrogate");
+        }
+        return decoded;
     }
 
     private char escaped() throws MalformedException {
@@ -253,12 +293,50 @@ public final class JsonReader {
 
     /** Reads a string in canonical base64, and returns the decoded bytes. */
     public byte[] bytes() throws MalformedException {
-        return CanonicalBase64.decode(string(), "a field");
+        return bytes("a field");
+    }
+
+    /**
+     * Reads a string in canonical base64, and returns the decoded bytes.
+     *
+     * @param what the name of the field, for the error message
+     */
+    byte[] bytes(String what) throws MalformedException {
+        skipWhiteSpace();
+        // Base64 contains no backslash. So if the text up to the next quote decodes, that quote ends the string.
+        int end = text.startsWith("\"", position) ? text.indexOf('"', position + 1) : -1;
+        byte[] bytes = end < 0 ? null : CanonicalBase64.decode(text.substring(position + 1, end));
+        if (bytes == null) {
+            // The string is malformed, or has escapes such as \/.
+            return CanonicalBase64.decode(string(), what);
+        }
+        position = end + 1;
+        return bytes;
+    }
+
+    /** Reads the literal null, or a string in canonical base64 like {@link #bytes(String)}. */
+    byte @Nullable [] bytesOrNull(String what) throws MalformedException {
+        return acceptNull() ? null : bytes(what);
     }
 
     /** Reads an array of hashes in base64. */
     public List<Hash> hashes() throws MalformedException {
-        return Receipt.hashes(strings(), "a path");
+        return hashes("a path");
+    }
+
+    /**
+     * Reads an array of hashes in base64.
+     *
+     * @param what the name of the field, for the error message
+     */
+    List<Hash> hashes(String what) throws MalformedException {
+        return list(reader -> {
+            byte[] hash = reader.bytes(what);
+            if (hash.length != Hash.LENGTH) {
+                throw new MalformedException(what + " has a hash of " + hash.length + " bytes, not " + Hash.LENGTH);
+            }
+            return Hash.of(hash);
+        });
     }
 
     /** Reads a format's version number, and rejects any version but {@code known}. */

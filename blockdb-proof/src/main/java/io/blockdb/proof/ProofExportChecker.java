@@ -126,7 +126,7 @@ public final class ProofExportChecker {
     public void line(byte[] json) throws ProofException {
         line++;
         try {
-            JsonReader in = new JsonReader(JsonReader.decode(json));
+            JsonReader in = JsonReader.of(json);
             switch (state) {
                 case BEGIN -> begin(in);
                 case BLOCK_OR_KEYS -> blockOrKeys(in);
@@ -223,7 +223,7 @@ public final class ProofExportChecker {
             return;
         }
         field(in, true, "header");
-        byte[] bytes = CanonicalBase64.decode(in.string(), "header");
+        byte[] bytes = in.bytes("header");
         end(in);
         BlockHeader next;
         try {
@@ -268,11 +268,11 @@ public final class ProofExportChecker {
             throw new IllegalStateException("an entry without a block");
         }
         field(in, true, "entry");
-        byte[] bytes = CanonicalBase64.decode(in.string(), "entry");
+        byte[] bytes = in.bytes("entry");
         field(in, false, "value");
-        byte[] value = bytes(in, "value");
+        byte[] value = in.bytesOrNull("value");
         field(in, false, "salt");
-        byte[] salt = bytes(in, "salt");
+        byte[] salt = in.bytesOrNull("salt");
         end(in);
         EntryLeaf leaf;
         try {
@@ -298,11 +298,6 @@ public final class ProofExportChecker {
         if (last) {
             endBlock(block);
         }
-    }
-
-    private static byte @Nullable [] bytes(JsonReader in, String what) throws MalformedException {
-        String text = in.stringOrNull();
-        return text == null ? null : CanonicalBase64.decode(text, what);
     }
 
     private void checkValue(EntryLeaf leaf, byte @Nullable [] value, byte @Nullable [] salt) throws ProofException {

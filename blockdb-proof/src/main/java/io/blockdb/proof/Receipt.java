@@ -5,7 +5,6 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.JsonWriter;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -84,7 +83,7 @@ public record Receipt(
      * @throws MalformedException if the JSON is not a well-formed receipt
      */
     public static Receipt parse(byte[] json) throws MalformedException {
-        return parse(JsonReader.decode(json));
+        return readWhole(JsonReader.of(json));
     }
 
     /**
@@ -93,7 +92,10 @@ public record Receipt(
      * @throws MalformedException if the JSON is not a well-formed receipt
      */
     public static Receipt parse(String json) throws MalformedException {
-        JsonReader reader = new JsonReader(json);
+        return readWhole(new JsonReader(json));
+    }
+
+    private static Receipt readWhole(JsonReader reader) throws MalformedException {
         Receipt receipt = read(reader);
         reader.end();
         return receipt;
@@ -142,23 +144,19 @@ public record Receipt(
             switch (name) {
                 case "version" -> checkVersion("receipt version", reader.number(), VERSION);
                 case "table" -> table = reader.string();
-                case "key" -> key = CanonicalBase64.decode(reader.string(), name);
-                case "value" -> value = bytesOrNull(reader.stringOrNull(), name);
-                case "salt" -> salt = bytesOrNull(reader.stringOrNull(), name);
+                case "key" -> key = reader.bytes(name);
+                case "value" -> value = reader.bytesOrNull(name);
+                case "salt" -> salt = reader.bytesOrNull(name);
                 case "sequence" -> sequence = reader.number();
                 case "height" -> height = reader.number();
-                case "entry" -> entry = CanonicalBase64.decode(reader.string(), name);
+                case "entry" -> entry = reader.bytes(name);
                 case "entry_index" -> entryIndex = reader.number();
-                case "entry_path" -> entryPath = hashes(reader.strings(), name);
-                case "header" -> header = CanonicalBase64.decode(reader.string(), name);
-                case "block_path" -> blockPath = hashes(reader.strings(), name);
+                case "entry_path" -> entryPath = reader.hashes(name);
+                case "header" -> header = reader.bytes(name);
+                case "block_path" -> blockPath = reader.hashes(name);
                 case "checkpoint" -> checkpoint = reader.string();
                 default -> throw new MalformedException("receipt has the unknown field '" + name + "'");
             }
-        }
-
-        private static byte @Nullable [] bytesOrNull(@Nullable String text, String name) throws MalformedException {
-            return text == null ? null : CanonicalBase64.decode(text, name);
         }
 
         Receipt receipt() {
@@ -185,19 +183,6 @@ public record Receipt(
         if (version != known) {
             throw new MalformedException(what + " is " + version + ", not " + known);
         }
-    }
-
-    /** Decodes a list of base64 hashes. {@code name} is the JSON field's name, for error messages. */
-    static List<Hash> hashes(List<String> texts, String name) throws MalformedException {
-        List<Hash> hashes = new ArrayList<>(texts.size());
-        for (String text : texts) {
-            byte[] hash = CanonicalBase64.decode(text, name);
-            if (hash.length != Hash.LENGTH) {
-                throw new MalformedException(name + " has a hash of " + hash.length + " bytes, not " + Hash.LENGTH);
-            }
-            hashes.add(Hash.of(hash));
-        }
-        return hashes;
     }
 
     /**

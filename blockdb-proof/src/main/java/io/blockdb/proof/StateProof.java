@@ -1,7 +1,5 @@
 package io.blockdb.proof;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.base.Internal;
 import io.blockdb.base.JsonWriter;
 import java.io.IOException;
@@ -50,12 +48,7 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
      * bundle. The rest of the JSON is not checked.
      */
     public static boolean isStateProof(byte[] json) {
-        try {
-            new JsonReader(new String(json, UTF_8)).field('{', "state");
-            return true;
-        } catch (MalformedException e) {
-            return false;
-        }
+        return JsonReader.beginsWithField(json, "state");
     }
 
     /**
@@ -77,15 +70,12 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
         Receipt.checkVersion("state version", reader.field('{', "state").number(), VERSION);
         Receipt receipt = Receipt.read(reader.field(',', "receipt"));
         byte[] next = bytes(reader, ',', "next");
-        List<byte[]> runs = new ArrayList<>();
-        for (String run : reader.field(',', "runs").strings()) {
-            runs.add(CanonicalBase64.decode(run, "runs"));
-        }
+        List<byte[]> runs = reader.field(',', "runs").list(each -> each.bytes("runs"));
         List<Entry> entries = new ArrayList<>();
         reader.field(',', "entries").expect('[');
         if (!reader.accept(']')) {
             do {
-                byte[] leaf = CanonicalBase64.decode(reader.field('{', "entry").string(), "entry");
+                byte[] leaf = reader.field('{', "entry").bytes("entry");
                 entries.add(new Entry(leaf, bytes(reader, ',', "value"), bytes(reader, ',', "salt")));
                 reader.expect('}');
             } while (reader.accept(','));
@@ -95,8 +85,7 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
     }
 
     private static byte @Nullable [] bytes(JsonReader reader, char before, String name) throws MalformedException {
-        String text = reader.field(before, name).stringOrNull();
-        return text == null ? null : CanonicalBase64.decode(text, name);
+        return reader.field(before, name).bytesOrNull(name);
     }
 
     /**

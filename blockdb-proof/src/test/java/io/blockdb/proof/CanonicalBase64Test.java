@@ -15,6 +15,15 @@ class CanonicalBase64Test {
         }
     }
 
+    @Test
+    void acceptsOnlyTheLastDigitsWithoutUnusedBits() {
+        for (char digit = 0; digit < 0x200; digit++) {
+            for (String text : new String[] {"A" + digit + "==", "AA" + digit + "="}) {
+                assertArrayEquals(expected(text), CanonicalBase64.decode(text), text);
+            }
+        }
+    }
+
     private static void checkWithEndings(String text, int more) {
         assertArrayEquals(expected(text), CanonicalBase64.decode(text), text);
         if (more > 0) {

@@ -43,6 +43,13 @@ final class JsonWriterTest {
     }
 
     @Test
+    void rawTextIsUtf8() {
+        assertEquals(
+                "[\"é\",\"Ā😀\"]",
+                JsonWriter.toText(json -> json.raw("[").raw("\"é\",").raw("\"Ā😀\"]")));
+    }
+
+    @Test
     @Tag("gate")
     void largeProofsAreWrittenInPieces() throws IOException {
         byte[] small = {1};

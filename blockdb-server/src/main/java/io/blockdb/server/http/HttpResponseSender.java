@@ -71,7 +71,20 @@ final class HttpResponseSender {
         }
         ctx.result(InputStream.nullInputStream());
         ProblemMapper.answered(ctx);
-        ctx.future(() -> ChunkedResponseWriter.begin(ctx, bytes::next));
+        ChunkedBytes.Stream body = ctx instanceof FastPathContext && bytes.available() <= ChunkedResponseWriter.PART
+                ? forOneWrite(ctx, bytes)
+                : bytes;
+        ctx.future(() -> ChunkedResponseWriter.begin(ctx, body::next));
+    }
+
+    /**
+     * Joins the pieces of a body, and declares its length. Jetty then sends the headers and the body in one system
+     * call, and no final chunk after them. Most proofs that exceed {@link #AT_ONCE} are sent this way. They still go
+     * through {@link ChunkedResponseWriter}, which disconnects a client that does not read.
+     */
+    private static ChunkedBytes.Stream forOneWrite(Context ctx, ChunkedBytes.Stream bytes) {
+        ctx.header("Content-Length", Integer.toString(bytes.available()));
+        return ChunkedBytes.of(bytes.readAllBytes()).stream();
     }
 
     private static ChunkedBytes.Stream pieces(InputStream result) throws IOException {

@@ -162,7 +162,25 @@ class FastPathHandlerTest {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
             socket.getOutputStream().write(request.getBytes(ISO_8859_1));
             socket.shutdownOutput();
-            return new String(socket.getInputStream().readAllBytes(), ISO_8859_1).replaceFirst("Date: .*", "");
+            String response = new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
+            return unchunked(response.replaceFirst("Date: .*", ""));
         }
+    }
+
+    /** Gives a chunked response a declared length instead. The fast path declares more lengths than the servlet. */
+    private static String unchunked(String response) {
+        String chunked = "Transfer-Encoding: chunked\r\n";
+        if (!response.contains(chunked)) {
+            return response;
+        }
+        int bodyStart = response.indexOf("\r\n\r\n", response.indexOf(chunked)) + 4;
+        StringBuilder body = new StringBuilder();
+        for (int at = bodyStart; at < response.length(); ) {
+            int data = response.indexOf("\r\n", at) + 2;
+            int end = data + Integer.parseInt(response, at, data - 2, 16);
+            body.append(response, data, end);
+            at = end + 2;
+        }
+        return response.substring(0, bodyStart).replace(chunked, length(body.toString())) + body;
     }
 }

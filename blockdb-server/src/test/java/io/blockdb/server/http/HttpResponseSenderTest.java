@@ -1,19 +1,27 @@
 package io.blockdb.server.http;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.http.fixtures.RunningServer;
+import io.blockdb.server.http.fixtures.TrialServer;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("gate")
 class HttpResponseSenderTest {
+    /** The number of requests that a client sends without reading. Their responses have 16 MB. */
+    private static final int PIPELINED = 300;
+
     @TempDir
     private Path directory;
 
@@ -59,6 +70,62 @@ class HttpResponseSenderTest {
         }
     }
 
+    @Test
+    void aClientThatDoesNotReadHoldsOneCountedResponseAndNoThread() throws Exception {
+        try (TrialServer server = new TrialServer(directory)) {
+            server.node().database().put("k".getBytes(StandardCharsets.UTF_8), new byte[40_000]);
+            String receipt =
+                    RunningServer.at(server.port()).get("/api/v1/receipt/k").body();
+            byte[] expected = receipt.getBytes(StandardCharsets.UTF_8);
+            await("the first response is released", () -> server.memory.taken() == 0);
+
+            try (Socket socket = stalled(server, expected.length)) {
+                assertEquals(200, RunningServer.at(server.port()).get("/health").status());
+                InputStream in = new BufferedInputStream(socket.getInputStream());
+                for (int i = 0; i < PIPELINED; i++) {
+                    String head = readHead(in);
+                    assertTrue(head.contains("\r\nContent-Length: " + expected.length + "\r\n"), head);
+                    assertArrayEquals(expected, in.readNBytes(expected.length));
+                }
+            }
+            await("the responses that were read are released", () -> server.memory.taken() == 0);
+
+            stalled(server, expected.length).close();
+            await("the response that was never read is released", () -> server.memory.taken() == 0);
+        }
+    }
+
+    /**
+     * Requests more receipts than the socket buffers hold, and reads none. Returns when the server has reserved the
+     * memory of one response, while no thread is working on it.
+     */
+    private static Socket stalled(TrialServer server, int length) throws Exception {
+        Socket socket = new Socket();
+        socket.setReceiveBufferSize(16 << 10);
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()));
+        String request = "GET /api/v1/receipt/k HTTP/1.1\r\nHost: test\r\n\r\n";
+        socket.getOutputStream().write(request.repeat(PIPELINED).getBytes(StandardCharsets.UTF_8));
+        await("one response waits without a thread", () -> {
+            long taken = server.memory.taken();
+            return taken >= length - HttpResponseSender.AT_ONCE
+                    && taken <= length
+                    && Thread.getAllStackTraces().values().stream()
+                            .flatMap(Arrays::stream)
+                            .noneMatch(frame -> frame.getClassName().startsWith(FastPathHandler.class.getName()));
+        });
+        return socket;
+    }
+
+    private static String readHead(InputStream in) throws IOException {
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n") < 0) {
+            int next = in.read();
+            assertTrue(next >= 0, head::toString);
+            head.append((char) next);
+        }
+        return head.toString();
+    }
+
     /** The connection is reused, to check that the next response is not mistaken for part of this one. */
     private static void check(HttpClient client, RunningServer server, String value, boolean gzip)
             throws IOException, InterruptedException {
@@ -79,6 +146,10 @@ class HttpResponseSenderTest {
             }
         }
         assertArrayEquals(value.getBytes(StandardCharsets.UTF_8), body);
+        assertEquals(
+                answer.body().length <= ChunkedResponseWriter.PART ? answer.body().length : -1,
+                answer.headers().firstValueAsLong("Content-Length").orElse(-1),
+                "only a response that needs several writes is chunked");
         HttpRequest head =
                 request.method("HEAD", HttpRequest.BodyPublishers.noBody()).build();
         HttpResponse<byte[]> header = client.send(head, HttpResponse.BodyHandlers.ofByteArray());

@@ -4,6 +4,7 @@ import io.blockdb.bench.engine.DiskPart;
 import io.blockdb.bench.engine.EnginePart;
 import io.blockdb.bench.engine.Filler;
 import io.blockdb.bench.engine.LongEnginePart;
+import io.blockdb.bench.engine.LongLoadPart;
 import io.blockdb.bench.engine.LongWorker;
 import io.blockdb.bench.engine.Worker;
 import io.blockdb.bench.find.FindWorker;
@@ -36,6 +37,7 @@ import picocli.CommandLine.Command;
             ProofsPart.class,
             CompressedPart.class,
             VerifiedPart.class,
+            LongLoadPart.class,
             LongEnginePart.class,
             LongClusterPart.class,
             Report.class,

@@ -124,6 +124,11 @@ final class BlockDbEngine implements RangeEngine {
     }
 
     @Override
+    public void compressLog() throws IOException {
+        db.pack();
+    }
+
+    @Override
     public boolean isCompacting() throws Exception {
         return db.stats().compactionDebtBytes() > 0;
     }

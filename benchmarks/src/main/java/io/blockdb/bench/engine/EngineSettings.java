@@ -10,7 +10,8 @@ package io.blockdb.bench.engine;
  * @param valueSize size of the longest value, in bytes
  * @param memtableBytes size of a memtable, if there is one
  * @param cacheBytes size of the read cache, if the database has one
- * @param syncMillis only for BlockDB: interval of background syncs for puts that are not synced
+ * @param syncMillis only for BlockDB and the write-once variant of RocksDB: interval of background syncs for puts that
+ *     are not synced
  */
 record EngineSettings(
         boolean synced,

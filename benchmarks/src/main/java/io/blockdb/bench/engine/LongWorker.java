@@ -12,11 +12,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.FutureTask;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The process of one system in {@link LongEnginePart}. It prints each {@link Sample} as soon as it has it. */
+/** The process of one system in {@link LongPart}. It prints each {@link Sample} as soon as it has it. */
 @Command(name = "long-worker", hidden = true, description = "Loads one database, and then reads and changes it.")
 public final class LongWorker implements Callable<Integer> {
     /** With its memtables, filters and indexes, RocksDB then has about as much memory as BlockDB has heap. */
@@ -43,22 +42,17 @@ public final class LongWorker implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         AuditTable table = new AuditTable(entries);
+        if (getSeconds == 0) {
+            loadAndSettle(table);
+            return 0;
+        }
         try (RangeEngine engine = open()) {
             load(table, engine);
-            FutureTask<Long> owed = new FutureTask<>(() -> nanosOfCompaction(engine));
-            new Thread(owed, "compaction-timer").start();
-            if (getSeconds > 0) {
-                for (String row :
-                        List.of(LongEnginePart.FIRST_GETS, "gets five seconds later", LongEnginePart.LATER_GETS)) {
-                    print(row, repeat(getSeconds, () -> table.getAny(engine)).figures(), List.of());
-                }
+            for (String row : List.of(LongPart.FIRST_GETS, "gets five seconds later", LongPart.LATER_GETS)) {
+                print(row, repeat(getSeconds, () -> table.getAny(engine)).figures(), List.of());
             }
-            print(LongEnginePart.OWED, Map.of(Figure.MICROS, owed.get() / 1e3), List.of());
+            awaitCompaction(engine);
         }
-        print(
-                LongEnginePart.SPACE,
-                Map.of(Figure.BYTES, (double) Directories.diskBytes(directory) / entries),
-                List.of());
         if (mixSeconds > 0) {
             Child.sync();
             try (RangeEngine engine = open()) {
@@ -71,27 +65,41 @@ public final class LongWorker implements Callable<Integer> {
         return 0;
     }
 
-    private static long nanosOfCompaction(RangeEngine engine) throws Exception {
-        long start = System.nanoTime();
+    /** Measures the load, the time until all background work is done, and the size that the directory has then. */
+    private void loadAndSettle(AuditTable table) throws Exception {
+        try (RangeEngine engine = open()) {
+            load(table, engine);
+            long start = System.nanoTime();
+            engine.compressLog();
+            awaitCompaction(engine);
+            print(LongPart.OWED, Map.of(Figure.MICROS, (System.nanoTime() - start) / 1e3), List.of());
+        }
+        print(LongPart.SPACE, Map.of(Figure.BYTES, (double) Directories.diskBytes(directory) / entries), List.of());
+    }
+
+    private static void awaitCompaction(RangeEngine engine) throws Exception {
         while (engine.isCompacting()) {
             Thread.sleep(250);
         }
-        return System.nanoTime() - start;
     }
 
     private RangeEngine open() throws Exception {
         EngineSettings rival = EngineSettings.of(AuditRecords.VALUE_BYTES_MAX, ROCKSDB_CACHE_BYTES);
-        return system.equals(LongEnginePart.ROCKSDB)
-                ? new RocksDbEngine(directory, rival)
-                : new BlockDbEngine(
+        return switch (system) {
+            case LongPart.ROCKSDB -> new RocksDbEngine(directory, rival);
+            case LongPart.ROCKSDB_ZSTD -> new RocksDbEngine(directory, rival, RocksDbEngine.Variant.ZSTD);
+            case LongPart.ROCKSDB_LOOKUPS -> new RocksDbEngine(directory, rival, RocksDbEngine.Variant.WRITE_ONCE);
+            default ->
+                new BlockDbEngine(
                         directory,
                         Options.defaults().withWalSyncIntervalMillis(rival.syncMillis()),
-                        system.endsWith(LongEnginePart.DEFAULT_TABLE));
+                        system.endsWith(LongPart.DEFAULT_TABLE));
+        };
     }
 
     private void load(AuditTable table, Engine engine) throws Exception {
         // The first use of JSON is slow. It must not give the engine a pause between the load and the gets.
-        String unused = line(LongEnginePart.LOAD, new Timeline().figures(), new Timeline().points());
+        String unused = line(LongPart.LOAD, new Timeline().figures(), new Timeline().points());
         Timeline timeline = new Timeline();
         long longest = 0;
         double earlyRate = 0;
@@ -109,9 +117,9 @@ public final class LongWorker implements Callable<Integer> {
             }
             begun = ended;
         }
-        print(LongEnginePart.LOAD, timeline.figures(), timeline.points());
-        print(LongEnginePart.EARLY_LOAD, Map.of(Figure.PER_SECOND, earlyRate), List.of());
-        print(LongEnginePart.LONGEST_BATCH, Map.of(Figure.MICROS, longest / 1e3), List.of());
+        print(LongPart.LOAD, timeline.figures(), timeline.points());
+        print(LongPart.EARLY_LOAD, Map.of(Figure.PER_SECOND, earlyRate), List.of());
+        print(LongPart.LONGEST_BATCH, Map.of(Figure.MICROS, longest / 1e3), List.of());
     }
 
     private static Timeline repeat(double seconds, Callable<Long> operation) throws Exception {
@@ -132,7 +140,6 @@ public final class LongWorker implements Callable<Integer> {
 
     private String line(String row, Map<Figure, Double> figures, List<Timeline.Point> points) throws IOException {
         return Worker.ANSWER
-                + Results.JSON.writeValueAsString(
-                        new Sample(LongEnginePart.GROUP, row, system, round, figures, points));
+                + Results.JSON.writeValueAsString(new Sample(LongPart.GROUP, row, system, round, figures, points));
     }
 }

@@ -7,4 +7,7 @@ import java.util.Map;
 interface RangeEngine extends Engine {
     /** The first {@code count} entries at or after a key, or fewer at the end of the table. */
     List<Map.Entry<byte[], byte[]>> range(byte[] from, int count) throws Exception;
+
+    /** Compresses the permanent log now, instead of in the background. Does nothing if the engine keeps no such log. */
+    default void compressLog() throws Exception {}
 }

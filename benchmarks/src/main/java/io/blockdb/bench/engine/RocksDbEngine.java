@@ -1,5 +1,6 @@
 package io.blockdb.bench.engine;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -8,6 +9,11 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
@@ -42,6 +48,19 @@ final class RocksDbEngine implements RangeEngine {
         RocksDB.loadLibrary();
     }
 
+    /** The configurations that are measured. */
+    enum Variant {
+        /** LZ4 in all levels. The log is synced only if each put must be. */
+        LZ4,
+        /** Like {@link #LZ4}, but with zstd in the last level, which holds most of the data. */
+        ZSTD,
+        /**
+         * Like {@link #LZ4}, but does two more things that BlockDB's default table does: it looks up each key to reject
+         * an overwrite, and syncs its log in the background.
+         */
+        WRITE_ONCE
+    }
+
     /** All objects to close, the last opened first. */
     private final Deque<AbstractNativeReference> opened = new ArrayDeque<>();
 
@@ -59,7 +78,17 @@ final class RocksDbEngine implements RangeEngine {
 
     private @Nullable RocksIterator seeking;
 
+    private final boolean writeOnce;
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** The thread that syncs the log in the background, if there is one. Its result reports a failed sync. */
+    private final @Nullable FutureTask<?> syncer;
+
     RocksDbEngine(Path directory, EngineSettings settings) throws RocksDBException {
+        this(directory, settings, Variant.LZ4);
+    }
+
+    RocksDbEngine(Path directory, EngineSettings settings, Variant variant) throws RocksDBException {
         Options options = toClose(new Options())
                 .setCreateIfMissing(true)
                 .setWriteBufferSize(settings.memtableBytes())
@@ -69,6 +98,9 @@ final class RocksDbEngine implements RangeEngine {
                         .setBlockCache(toClose(new HyperClockCache(settings.cacheBytes(), 0, -1, false)))
                         .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
                         .setFilterPolicy(toClose(new BloomFilter(10, false))));
+        if (variant == Variant.ZSTD) {
+            options.setBottommostCompressionType(CompressionType.ZSTD_COMPRESSION);
+        }
         this.valueSize = settings.valueSize();
         this.spare = ThreadLocal.withInitial(() -> new byte[settings.valueSize()]);
         this.batch = toClose(new WriteBatch());
@@ -76,6 +108,25 @@ final class RocksDbEngine implements RangeEngine {
         this.writing = toClose(new WriteOptions()).setSync(settings.synced());
         this.reading = toClose(new ReadOptions());
         this.db = toClose(RocksDB.open(options, directory.toString()));
+        this.writeOnce = variant == Variant.WRITE_ONCE;
+        this.syncer = writeOnce ? startSyncer(settings.syncMillis()) : null;
+    }
+
+    private FutureTask<?> startSyncer(long intervalMillis) {
+        FutureTask<Boolean> task = new FutureTask<>(() -> {
+            while (!closing.await(intervalMillis, TimeUnit.MILLISECONDS)) {
+                db.syncWal();
+            }
+            return true;
+        });
+        new Thread(task, "rocksdb-sync").start();
+        return task;
+    }
+
+    private void rejectOverwrites(byte[]... keys) throws RocksDBException {
+        if (db.multiGetAsList(reading, Arrays.asList(keys)).stream().anyMatch(Objects::nonNull)) {
+            throw new IllegalStateException("a key of a write-once table already has a value");
+        }
     }
 
     private <T extends AbstractNativeReference> T toClose(T object) {
@@ -85,11 +136,17 @@ final class RocksDbEngine implements RangeEngine {
 
     @Override
     public void put(byte[] key, byte[] value) throws RocksDBException {
+        if (writeOnce) {
+            rejectOverwrites(key);
+        }
         db.put(writing, key, value);
     }
 
     @Override
     public void putBatch(byte[][] keys, byte[][] values) throws RocksDBException {
+        if (writeOnce) {
+            rejectOverwrites(keys);
+        }
         batch.clear();
         for (int i = 0; i < keys.length; i++) {
             batch.put(
@@ -203,10 +260,19 @@ final class RocksDbEngine implements RangeEngine {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         endSeeking();
-        while (!opened.isEmpty()) {
-            opened.pop().close();
+        closing.countDown();
+        try {
+            if (syncer != null) {
+                syncer.get();
+            }
+        } catch (ExecutionException | InterruptedException e) {
+            throw new IOException("the background syncs of RocksDB's log did not end normally", e);
+        } finally {
+            while (!opened.isEmpty()) {
+                opened.pop().close();
+            }
         }
     }
 }

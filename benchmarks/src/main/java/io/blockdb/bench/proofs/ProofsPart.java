@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -40,16 +41,23 @@ public final class ProofsPart extends Part {
     public static final String PROOFS = "proofs";
     public static final String STATE = "proofs of state";
     public static final String WHOLE = "the whole ledger";
-    public static final String MAKE_RECEIPT = "make a receipt, as JSON";
-    public static final String CHECK_RECEIPT = "parse and check a receipt";
-    public static final String VERIFY = "verify";
-    public static final String MAKE_STATE = "prove a key's newest entry";
-    public static final String USUAL_BLOCKS = "blocks of 100";
+    private static final String MAKE_RECEIPT = "make a receipt, as JSON";
+    private static final String CHECK_RECEIPT = "parse and check a receipt";
+    private static final String VERIFY = "verify";
+    private static final String MAKE_STATE = "prove a key's newest entry";
+    private static final String USUAL_BLOCKS = "blocks of 100";
 
     private static final List<Integer> BLOCKS = List.of(1, 100, 1000);
     private static final int VALUE_BYTES = 100;
     private static final int HASH_BYTES = 32;
     private static final int PAGE = 100;
+    private static final int WARM_UPS = 3;
+
+    /**
+     * The duration of the first warm-up of the check of a receipt. Bouncy Castle is loaded in the background after 500
+     * checks, and must not take over in the middle of a table.
+     */
+    private static final double SIGNATURE_WARM_UP_SECONDS = 3;
 
     /** The number of proofs that are kept to be checked. */
     private static final int KEPT = 200;
@@ -79,8 +87,6 @@ public final class ProofsPart extends Part {
 
     @Override
     protected void measure() {
-        // An auditor has only the JDK. Bouncy Castle would take over in the middle of a table.
-        System.setProperty("blockdb.bouncycastle", "false");
         entries = (long) scaled((double) wanted, 5_000);
         fact("entries", String.format(Locale.ROOT, "%,d", entries));
         for (int size : BLOCKS) {
@@ -100,7 +106,12 @@ public final class ProofsPart extends Part {
         try (BlockDb db = BlockDb.open(directory, options)) {
             Map<Row, Callable<Map<Figure, Double>>> rows = new LinkedHashMap<>();
             List<Signer> signers = List.of(Signer.of(db.keys().get(0).key()));
-            receipts(db, first, signers).forEach((title, each) -> rows.put(new Row(PROOFS, title), () -> repeat(each)));
+            Map<String, Operation> receipts = receipts(db, first, signers);
+            if (blockSize == BLOCKS.get(0)) {
+                Object unused = repeat(
+                        Objects.requireNonNull(receipts.get(CHECK_RECEIPT)), scaled(SIGNATURE_WARM_UP_SECONDS, 0));
+            }
+            receipts.forEach((title, each) -> rows.put(new Row(PROOFS, title), () -> repeat(each)));
             rows.put(new Row(WHOLE, VERIFY), () -> verify(db, VerifyScope.ALL));
             rows.put(new Row(WHOLE, VERIFY + " --quick"), () -> verify(db, new VerifyScope(0, true)));
             measureRows(system, rows);
@@ -116,7 +127,7 @@ public final class ProofsPart extends Part {
     private void measureRows(String system, Map<Row, Callable<Map<Figure, Double>>> rows) throws Exception {
         rows.forEach((row, how) -> {
             // A run of verify is long enough to compile itself.
-            if (!row.group.equals(WHOLE)) {
+            for (int i = 0; i < WARM_UPS && !row.group.equals(WHOLE); i++) {
                 attempt("the warm-up of " + row.title, how::call);
             }
         });
@@ -148,11 +159,20 @@ public final class ProofsPart extends Part {
         rows.put(
                 MAKE_RECEIPT,
                 () -> db.receipt(first + random.nextLong(entries), checkpoint).toJsonBytes().length);
-        rows.put(CHECK_RECEIPT, () -> {
+        Operation check = () -> {
             byte[] json = kept.get(random.nextInt(KEPT));
             // A verifier that is used again would remember the signature.
             ReceiptVerifier.verify(Receipt.parse(json), signers, 1);
             return json.length;
+        };
+        rows.put(CHECK_RECEIPT, check);
+        rows.put("the same, without Bouncy Castle", () -> {
+            System.setProperty("blockdb.bouncycastle", "false");
+            try {
+                return check.run();
+            } finally {
+                System.clearProperty("blockdb.bouncycastle");
+            }
         });
         rows.put("the same, under a checkpoint that was checked before", () -> {
             byte[] json = kept.get(random.nextInt(KEPT));

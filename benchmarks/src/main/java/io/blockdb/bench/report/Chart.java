@@ -3,7 +3,7 @@ package io.blockdb.bench.report;
 import java.util.List;
 
 /**
- * The chart of the summary, as SVG. A bar goes from "as fast" to the median on a logarithmic axis, so a loss is as long
+ * The chart of the summary, as SVG. A bar goes from "as fast" to the ratio on a logarithmic axis, so a loss is as long
  * as the same gain.
  */
 final class Chart {
@@ -29,10 +29,10 @@ final class Chart {
 
     private String draw(List<Headline> rows) {
         svg.text("head", 16, 24, "start", "How many times as fast BlockDB is");
-        svg.text("note", 16, 44, "start", "Bar: median. Line: lowest to highest round.");
+        svg.text("note", 16, 44, "start", "Bar: ratio of the medians. Line: lowest to highest round.");
         svg.text("note", MIDDLE - 12, 24, "end", "← slower");
         svg.text("note", MIDDLE + 12, 24, "start", "faster →");
-        svg.text("note", Svg.WIDTH - 16, 44, "end", "median");
+        svg.text("note", Svg.WIDTH - 16, 44, "end", "ratio");
         for (int i = 0; i < TICKS.size(); i++) {
             int x = MIDDLE + (i - DOUBLINGS) * PER_DOUBLING;
             svg.text("note", x, 44, "middle", TICKS.get(i));
@@ -53,15 +53,17 @@ final class Chart {
     }
 
     private void bar(Headline row, int y) {
-        Spread speed = row.speed();
+        Ratio speed = row.speed();
         svg.text("row", 28, y + 4, "start", row.title());
-        svg.text("head", Svg.WIDTH - 16, y + 4, "end", Figures.ratio(speed.median()));
-        if (!speed.isEmpty()) {
-            long x = x(speed.median());
+        svg.text("head", Svg.WIDTH - 16, y + 4, "end", Figures.ratio(speed.value()));
+        if (!speed.rounds().isEmpty()) {
+            long x = x(speed.value());
             svg.add(
                     "<rect class='%s' x='%d' y='%d' width='%d' height='14'/>",
-                    speed.median() < 1 ? "loss" : "gain", Math.min(x, MIDDLE), y - 7, Math.abs(x - MIDDLE));
-            svg.add("<path class='mark' d='M%d %dH%d'/>", x(speed.min()), y, x(speed.max()));
+                    speed.value() < 1 ? "loss" : "gain", Math.min(x, MIDDLE), y - 7, Math.abs(x - MIDDLE));
+            svg.add(
+                    "<path class='mark' d='M%d %dH%d'/>",
+                    x(speed.rounds().min()), y, x(speed.rounds().max()));
         }
     }
 

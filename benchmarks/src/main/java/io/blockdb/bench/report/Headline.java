@@ -63,7 +63,7 @@ record Headline(String section, String title, Measured row, String own, String r
         return new Headline("One server beside Redis", step.title(), row, ServerPart.RESP, ServerPart.REDIS);
     }
 
-    Spread speed() {
+    Ratio speed() {
         return row.speed(own, rival);
     }
 }

@@ -1,11 +1,11 @@
 package io.blockdb.bench.report;
 
-import static io.blockdb.bench.engine.LongEnginePart.ROCKSDB;
-import static io.blockdb.bench.engine.LongEnginePart.VERSIONED;
+import static io.blockdb.bench.engine.LongPart.ROCKSDB;
+import static io.blockdb.bench.engine.LongPart.VERSIONED;
 import static io.blockdb.bench.servers.LongClusterPart.BLOCKDB;
 import static io.blockdb.bench.servers.ServersPart.ETCD;
 
-import io.blockdb.bench.engine.LongEnginePart;
+import io.blockdb.bench.engine.LongPart;
 import io.blockdb.bench.engine.Mix;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Results;
@@ -18,23 +18,33 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** The tables and the plots of the long run. The choice of rows is fixed, so a run cannot drop a loss. */
-record LongTables(Results engine, Results cluster) {
+record LongTables(Results load, Results engine, Results cluster) {
     private record Line(Measured row, Figure figure) {}
 
     /** The tables, by the names in their markers. */
     Map<String, String> tables() {
-        List<Line> load = List.of(
-                new Line(row(LongEnginePart.LOAD), Figure.PER_SECOND),
-                new Line(row(LongEnginePart.EARLY_LOAD), Figure.PER_SECOND),
-                new Line(row(LongEnginePart.OWED), Figure.MICROS),
-                new Line(row(LongEnginePart.LONGEST_BATCH), Figure.MICROS),
-                new Line(row(LongEnginePart.FIRST_GETS), Figure.PER_SECOND),
-                new Line(row(LongEnginePart.LATER_GETS), Figure.PER_SECOND),
-                new Line(row(LongEnginePart.SPACE), Figure.BYTES));
+        List<Line> loading = List.of(
+                new Line(loadRow(LongPart.LOAD), Figure.PER_SECOND),
+                new Line(loadRow(LongPart.EARLY_LOAD), Figure.PER_SECOND),
+                new Line(loadRow(LongPart.LONGEST_BATCH), Figure.MICROS),
+                new Line(loadRow(LongPart.OWED), Figure.MICROS),
+                new Line(loadRow(LongPart.SPACE), Figure.BYTES));
+        List<Line> versioned = List.of(
+                new Line(row(LongPart.LOAD), Figure.PER_SECOND),
+                new Line(row(LongPart.EARLY_LOAD), Figure.PER_SECOND),
+                new Line(row(LongPart.LONGEST_BATCH), Figure.MICROS),
+                new Line(row(LongPart.FIRST_GETS), Figure.PER_SECOND),
+                new Line(row(LongPart.LATER_GETS), Figure.PER_SECOND));
         Map<String, String> tables = new HashMap<>();
+        tables.put("long-load-run", Tables.run(load));
+        tables.put(
+                "long-load",
+                compare(
+                        loading,
+                        LongPart.WRITE_ONCE,
+                        List.of(ROCKSDB, LongPart.ROCKSDB_LOOKUPS, LongPart.ROCKSDB_ZSTD)));
         tables.put("long-engine-run", Tables.run(engine));
-        tables.put("long-load", compare(load, engines()));
-        tables.put("long-default-table", compare(load.subList(0, 4), defaultTables()));
+        tables.put("long-versioned", compare(versioned, VERSIONED, List.of(ROCKSDB)));
         tables.put(
                 "long-mixes",
                 latencies(mixes().toList(), List.of(VERSIONED, ROCKSDB)).text());
@@ -59,16 +69,16 @@ record LongTables(Results engine, Results cluster) {
         return tables;
     }
 
-    /** The plot of each part that has results. A baseline is left out, since its lines would hide those of this build. */
+    /** The plot of each part that has results. */
     Map<String, String> plots() {
         Map<String, String> plots = new HashMap<>();
         if (!engine.samples().isEmpty()) {
             plots.put(
                     "long-engine",
                     Plot.of(
-                            Stream.concat(Stream.of(row(LongEnginePart.LOAD)), mixes())
+                            Stream.concat(Stream.of(row(LongPart.LOAD)), mixes())
                                     .toList(),
-                            List.of(VERSIONED, ROCKSDB, LongEnginePart.WRITE_ONCE)));
+                            List.of(VERSIONED, ROCKSDB)));
         }
         if (!cluster.samples().isEmpty()) {
             plots.put("long-cluster", Plot.of(Measured.rows(cluster, ServersPart.BESIDE_ETCD), List.of(BLOCKDB, ETCD)));
@@ -77,46 +87,28 @@ record LongTables(Results engine, Results cluster) {
     }
 
     private Measured row(String title) {
-        return new Measured(engine, LongEnginePart.GROUP, title);
+        return new Measured(engine, LongPart.GROUP, title);
     }
 
     private Stream<Measured> mixes() {
         return Stream.of(Mix.values()).map(mix -> row(mix.title()));
     }
 
-    /** The default table, RocksDB, and the baseline's default table if there is one. */
-    private List<String> defaultTables() {
-        return Stream.concat(
-                        Stream.of(LongEnginePart.WRITE_ONCE, ROCKSDB),
-                        row(LongEnginePart.LOAD).systems().stream().filter(LongTables::isDefaultTable))
-                .distinct()
-                .toList();
+    private Measured loadRow(String title) {
+        return new Measured(load, LongPart.GROUP, title);
     }
 
-    private static boolean isDefaultTable(String system) {
-        return system.endsWith(LongEnginePart.DEFAULT_TABLE);
-    }
-
-    /** The usual systems, and the baseline's versioned table if there is one. */
-    private List<String> engines() {
-        return Stream.concat(
-                        Stream.of(VERSIONED, ROCKSDB, LongEnginePart.WRITE_ONCE),
-                        row(LongEnginePart.LOAD).systems().stream().filter(system -> !isDefaultTable(system)))
-                .distinct()
-                .toList();
-    }
-
-    /** The ratios compare the first system with the others that are not this build. */
-    private String compare(List<Line> lines, List<String> systems) {
-        Table<Line> table = new Table<>(engine.samples().isEmpty() ? List.of() : lines, line -> line.row.title());
-        systems.forEach(system -> table.column(system, line -> line.row.text(system, line.figure)));
-        systems.stream()
-                .filter(system -> !system.equals(VERSIONED) && !system.equals(LongEnginePart.WRITE_ONCE))
-                .forEach(rival -> table.column(
-                        "to " + rival,
-                        line -> line.row
-                                .gain(systems.get(0), rival, line.figure)
-                                .text(Figures::ratio)));
+    /** A column for BlockDB, and for each rival one with its figure and one with the ratio. */
+    private static String compare(List<Line> lines, String own, List<String> rivals) {
+        boolean measured = lines.stream().anyMatch(line -> !line.row.systems().isEmpty());
+        Table<Line> table = new Table<>(measured ? lines : List.of(), line -> line.row.title());
+        table.column("BlockDB", line -> line.row.text(own, line.figure));
+        for (String rival : rivals) {
+            table.column(rival, line -> line.row.text(rival, line.figure))
+                    .column(
+                            "ratio",
+                            line -> line.row.gain(own, rival, line.figure).text(Figures::ratio));
+        }
         return table.text();
     }
 
@@ -124,7 +116,7 @@ record LongTables(Results engine, Results cluster) {
         return new Measured(cluster, group, LongClusterPart.PUTS);
     }
 
-    /** BlockDB, etcd, and the baseline if there is one. */
+    /** BlockDB, etcd, and any other system of the results. */
     private List<String> clusters() {
         return Stream.concat(
                         Stream.of(BLOCKDB, ETCD), cluster.samples().stream().map(Sample::system))
@@ -149,7 +141,7 @@ record LongTables(Results engine, Results cluster) {
                 .text();
     }
 
-    /** How many times as long BlockDB takes as each other system. */
+    /** The times of each other system, divided by those of BlockDB. */
     private String clusterRatios() {
         record Time(String title, String group, Figure figure) {}
         List<Time> times = List.of(
@@ -159,12 +151,15 @@ record LongTables(Results engine, Results cluster) {
                 new Time("p99 after the start", ServersPart.WARM_UP, Figure.P99_MICROS),
                 new Time("p99 during a rolling restart", LongClusterPart.RESTART, Figure.P99_MICROS));
         Table<Time> table = new Table<>(cluster.samples().isEmpty() ? List.of() : times, Time::title);
+        clusters()
+                .forEach(system -> table.column(
+                        system, time -> Figures.time(phase(time.group).median(system, time.figure))));
         clusters().stream()
                 .skip(1)
                 .forEach(rival -> table.column(
-                        "times as long as " + rival,
+                        "to " + rival,
                         time -> phase(time.group)
-                                .ratio(BLOCKDB, rival, time.figure)
+                                .gain(BLOCKDB, rival, time.figure)
                                 .text(Figures::ratio)));
         return table.text();
     }

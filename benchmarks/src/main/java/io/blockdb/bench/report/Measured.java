@@ -49,17 +49,18 @@ record Measured(Results results, String group, String title) {
         return of(system, figure).median();
     }
 
-    /** The figure of one system divided by that of another one, in each round that has both. */
-    Spread ratio(String above, String below, Figure figure) {
+    /** The figure of one system divided by that of another one. */
+    Ratio ratio(String above, String below, Figure figure) {
         Map<Integer, Double> divisors = byRound(below, figure);
-        return new Spread(byRound(above, figure).entrySet().stream()
+        Spread rounds = new Spread(byRound(above, figure).entrySet().stream()
                 .map(each -> each.getValue() / divisors.getOrDefault(each.getKey(), Double.NaN))
                 .filter(Double::isFinite)
                 .toList());
+        return new Ratio(median(above, figure) / median(below, figure), rounds);
     }
 
     /** Above 1 if {@code own} is better: its rate is higher, or its time or size is lower. */
-    Spread gain(String own, String rival, Figure figure) {
+    Ratio gain(String own, String rival, Figure figure) {
         return figure == Figure.PER_SECOND ? ratio(own, rival, figure) : ratio(rival, own, figure);
     }
 
@@ -77,7 +78,7 @@ record Measured(Results results, String group, String title) {
     }
 
     /** How many times as fast one system is as another one. */
-    Spread speed(String own, String rival) {
+    Ratio speed(String own, String rival) {
         return gain(own, rival, isTime() ? Figure.MICROS : Figure.PER_SECOND);
     }
 

@@ -1,13 +1,13 @@
 package io.blockdb.bench.report;
 
-import static io.blockdb.bench.engine.LongEnginePart.ROCKSDB;
-import static io.blockdb.bench.engine.LongEnginePart.VERSIONED;
-import static io.blockdb.bench.engine.LongEnginePart.WRITE_ONCE;
+import static io.blockdb.bench.engine.LongPart.ROCKSDB;
+import static io.blockdb.bench.engine.LongPart.VERSIONED;
+import static io.blockdb.bench.engine.LongPart.WRITE_ONCE;
 import static io.blockdb.bench.run.Figure.PER_SECOND;
 import static io.blockdb.bench.servers.ServersPart.BESIDE_ETCD;
 import static io.blockdb.bench.servers.ServersPart.ETCD;
 
-import io.blockdb.bench.engine.LongEnginePart;
+import io.blockdb.bench.engine.LongPart;
 import io.blockdb.bench.engine.Mix;
 import io.blockdb.bench.load.Protocol;
 import io.blockdb.bench.run.Baseline;
@@ -28,12 +28,10 @@ import java.util.stream.Stream;
  * The one table of the README. The choice of rows is fixed, so a run cannot drop a loss. Each ratio is the quotient of
  * the two medians in its row, so that a reader can reproduce it.
  */
-record ReadmeTable(Results longEngine, Results server, Results cluster, Results longCluster, Results verified) {
+record ReadmeTable(
+        Results longLoad, Results longEngine, Results server, Results cluster, Results longCluster, Results verified) {
     /** The name in its marker. */
     static final String NAME = "readme";
-
-    /** The name in the marker of the table that compares the main figures with the baseline. */
-    static final String BASELINE = "readme-baseline";
 
     /** @param variant what follows the baseline's name in the system that corresponds to {@code own} */
     private record Line(String title, Measured row, Figure figure, String own, String rival, String variant) {
@@ -43,8 +41,7 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
 
         /** The quotient of the medians: above 1 if {@code own} is better, and NaN if either was not measured. */
         double quotient() {
-            double quotient = row.median(own, figure) / row.median(rival, figure);
-            return figure == PER_SECOND ? quotient : 1 / quotient;
+            return row.gain(own, rival, figure).value();
         }
 
         Optional<String> baseline() {
@@ -58,19 +55,22 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
     String text() {
         String table = new Table<>(headlines(), Line::title)
                 .column("BlockDB", line -> line.row.text(line.own, line.figure))
-                .column("compared with", line -> line.rival + ": " + line.row.text(line.rival, line.figure))
+                .column(
+                        "compared with",
+                        line -> (line.rival.equals(ROCKSDB) ? "RocksDB with LZ4" : line.rival) + ": "
+                                + line.row.text(line.rival, line.figure))
                 .column("ratio", line -> Figures.ratio(line.quotient()))
                 .text();
         return table
                 + Tables.origin(Map.of(
-                        "embedded", longEngine,
+                        "embedded", longLoad,
                         "one server", server,
                         "puts to three members", cluster,
                         "latency", longCluster,
                         "proofs", verified));
     }
 
-    /** The rows in which a baseline was measured too. */
+    /** The main figures of which a baseline was measured too; {@link Table#EMPTY} if there is none. */
     String besideBaseline() {
         List<Line> lines =
                 lines().stream().filter(line -> line.baseline().isPresent()).toList();
@@ -95,10 +95,10 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
         Line best = puts.get(puts.size() - 1);
         String rate = longCluster.facts().getOrDefault("puts a second", Figures.NONE);
         return List.of(
-                embedded(load(1) + ", in unsynced batches", LongEnginePart.LOAD, PER_SECOND, WRITE_ONCE),
+                embedded(load(1) + ", in unsynced batches", LongPart.LOAD, PER_SECOND, WRITE_ONCE),
                 embedded(
-                        "bytes on disk for a record, not yet compressed",
-                        LongEnginePart.SPACE,
+                        "bytes on disk for a record of 257 bytes, after compression",
+                        LongPart.SPACE,
                         Figure.BYTES,
                         WRITE_ONCE),
                 redisGets().titled("one server: Redis gets a second, 64 connections"),
@@ -110,10 +110,10 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
 
     private List<Line> lines() {
         return List.of(
-                embedded(load(0.25), LongEnginePart.EARLY_LOAD, PER_SECOND, WRITE_ONCE),
-                embedded(load(1), LongEnginePart.LOAD, PER_SECOND, WRITE_ONCE),
-                embedded("the longest batch of that load", LongEnginePart.LONGEST_BATCH, Figure.MICROS, WRITE_ONCE),
-                embedded("bytes on disk for a record", LongEnginePart.SPACE, Figure.BYTES, WRITE_ONCE),
+                embedded(load(0.25), LongPart.EARLY_LOAD, PER_SECOND, WRITE_ONCE),
+                embedded(load(1), LongPart.LOAD, PER_SECOND, WRITE_ONCE),
+                embedded("the longest batch of that load", LongPart.LONGEST_BATCH, Figure.MICROS, WRITE_ONCE),
+                embedded("bytes on disk for a record", LongPart.SPACE, Figure.BYTES, WRITE_ONCE),
                 embedded("calls a second, half gets and half updates", Mix.A.title(), PER_SECOND, VERSIONED),
                 redisGets(),
                 withProof("proved gets a second, beside a writer", VerifiedPart.PROVED_GET + VerifiedPart.BESIDE),
@@ -146,13 +146,13 @@ record ReadmeTable(Results longEngine, Results server, Results cluster, Results 
     /** The title for the first part of the load. */
     private String load(double part) {
         double entries = Double.parseDouble(
-                longEngine.facts().getOrDefault("entries", "NaN").replace(",", ""));
+                longLoad.facts().getOrDefault("entries", "NaN").replace(",", ""));
         return "puts a second, " + Figures.number(part * entries / 1e6) + " million into the default table";
     }
 
     private Line embedded(String title, String row, Figure figure, String table) {
-        Measured measured = new Measured(longEngine, LongEnginePart.GROUP, row);
-        String variant = table.equals(WRITE_ONCE) ? LongEnginePart.DEFAULT_TABLE : "";
+        Measured measured = new Measured(table.equals(WRITE_ONCE) ? longLoad : longEngine, LongPart.GROUP, row);
+        String variant = table.equals(WRITE_ONCE) ? LongPart.DEFAULT_TABLE : "";
         return new Line("embedded: " + title, measured, figure, table, ROCKSDB, variant);
     }
 

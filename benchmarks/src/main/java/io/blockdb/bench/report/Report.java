@@ -13,7 +13,10 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Replaces what stands between the markers of the pages, draws the chart, and writes the raw tables. */
+/**
+ * Replaces what stands between the markers of the pages, draws the chart, and writes the raw tables. The pages describe
+ * only this build. A baseline appears in the raw tables, and in {@code baseline.md} beside them.
+ */
 @Command(name = "report", description = "Fills the tables and the chart of the pages from the results.")
 public final class Report implements Callable<Integer> {
     private static final List<String> DETAILS =
@@ -36,15 +39,21 @@ public final class Report implements Callable<Integer> {
         Results cluster = read("cluster");
         Results verified = read("verified");
         Results forwarding = read("forwarding");
-        LongTables longRun = new LongTables(read("long-engine"), read("long-cluster"));
+        LongTables longRun = new LongTables(read("long-load"), read("long-engine"), read("long-cluster"));
         Map<String, String> tables = Tables.of(engine, server, cluster, read("proofs"), verified, forwarding);
         tables.putAll(new ForwardingTables(forwarding).tables());
         tables.putAll(Tables.ofCompressed(read("compressed")));
         tables.putAll(new DiskTables(read("disk")).tables());
         tables.putAll(longRun.tables());
-        ReadmeTable main = new ReadmeTable(longRun.engine(), server, cluster, longRun.cluster(), verified);
+        ReadmeTable main = new ReadmeTable(
+                load("long-load"),
+                load("long-engine"),
+                load("server"),
+                load("cluster"),
+                load("long-cluster"),
+                load("verified"));
         tables.put(ReadmeTable.NAME, main.text());
-        tables.put(ReadmeTable.BASELINE, main.besideBaseline());
+        writeBaseline(main.besideBaseline());
         List<Path> pages = new ArrayList<>(
                 List.of(readme, docs.resolve("internals/performance.md"), docs.resolve("operate/shards.md")));
         DETAILS.forEach(page -> pages.add(docs.resolve("internals/performance/" + page + ".md")));
@@ -60,13 +69,27 @@ public final class Report implements Callable<Integer> {
         return 0;
     }
 
-    /** Reads the results of a part, and writes its raw tables. */
+    private void writeBaseline(String table) throws IOException {
+        Path file = results.resolve("baseline.md");
+        if (table.equals(Table.EMPTY)) {
+            Files.deleteIfExists(file);
+        } else {
+            Files.writeString(
+                    file, "# The main figures beside the baseline\n\nA ratio above 1 favours this build.\n\n" + table);
+        }
+    }
+
+    private Results load(String part) throws IOException {
+        return Results.read(results.resolve(part + ".json"));
+    }
+
+    /** Reads the results of a part, writes its raw tables, and returns the results without those of a baseline. */
     private Results read(String part) throws IOException {
-        Results found = Results.read(results.resolve(part + ".json"));
+        Results found = load(part);
         if (!found.samples().isEmpty()) {
             Files.writeString(results.resolve(part + ".md"), Tables.raw(part, found));
         }
-        return found;
+        return found.withoutBaseline();
     }
 
     private static String fill(Path page, Map<String, String> tables) throws IOException {

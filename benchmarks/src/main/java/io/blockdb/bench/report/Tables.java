@@ -43,7 +43,6 @@ import java.util.TreeMap;
 import java.util.function.DoubleFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The tables of the pages, by the names in their markers. */
 final class Tables {
@@ -56,13 +55,11 @@ final class Tables {
     static Map<String, String> of(
             Results engine, Results server, Results cluster, Results proofs, Results verified, Results forwarding) {
         Tables tables = new Tables();
-        tables.summary(engine, server, cluster, proofs);
         tables.engine(engine);
         tables.server(server);
         tables.cluster(cluster);
         tables.proofs(proofs);
         tables.verified(verified);
-        tables.origins(engine, server, cluster, proofs);
         tables.chartOrigin(engine, server, cluster, forwarding);
         return tables.all;
     }
@@ -123,48 +120,10 @@ final class Tables {
                         .collect(Collectors.joining(", and at ", "\nMeasured at ", ".\n"));
     }
 
-    /** Adds its origin to each table that stands outside the page of its part. */
-    private void origins(Results engine, Results server, Results cluster, Results proofs) {
-        String rates = origin(Map.of("embedded", engine, "one server", server, "three members", cluster));
-        all.merge("rates", rates, String::concat);
-        all.merge("proof-costs", origin(Map.of("proofs", proofs)), String::concat);
-    }
-
     private void chartOrigin(Results engine, Results server, Results cluster, Results forwarding) {
         String line = origin(
                 Map.of("embedded", engine, "one server", server, "three members", cluster, "spread puts", forwarding));
         all.put("run", line.isEmpty() ? Table.EMPTY : line.stripLeading());
-    }
-
-    private void summary(Results engine, Results server, Results cluster, Results proofs) {
-        Measured make = new Measured(proofs, ProofsPart.PROOFS, ProofsPart.MAKE_RECEIPT);
-        Measured check = new Measured(proofs, ProofsPart.PROOFS, ProofsPart.CHECK_RECEIPT);
-        String blocks = ProofsPart.USUAL_BLOCKS;
-        List<Measured> embedded = Stream.of(Workload.FILLSYNC64, Workload.READRANDOM)
-                .map(each -> new Measured(engine, EnginePart.SMALL_VALUES, each.title()))
-                .toList();
-        List<List<String>> lines = List.of(
-                List.of(
-                        "embedded",
-                        embedded.get(0).result(BLOCKDB),
-                        embedded.get(1).result(BLOCKDB)),
-                served("one server, gRPC", server, GRPC, Step.GET_64),
-                served("one server, HTTP", server, HTTP, Step.GET_64),
-                served("three members, gRPC", cluster, GRPC, Step.GET_LINEARIZABLE),
-                served("three members, HTTP", cluster, HTTP, Step.GET_LINEARIZABLE));
-        put(
-                "rates",
-                new Table<>(lines, line -> line.get(0))
-                        .column("durable puts a second", line -> line.get(1))
-                        .column("gets a second", line -> line.get(2)));
-        List<List<String>> costs = List.of(
-                List.of("the size of a receipt", Figures.bytes(make.median(blocks, BYTES))),
-                List.of("making it", make.result(blocks)),
-                List.of("checking it", check.result(blocks)),
-                List.of(
-                        "entries that `verify` checks in a second",
-                        new Measured(proofs, ProofsPart.WHOLE, ProofsPart.VERIFY).result(blocks)));
-        put("proof-costs", new Table<>(costs, line -> line.get(0)).column("median", line -> line.get(1)));
     }
 
     private static Table<Measured> durations(List<Measured> rows, String base, String other) {
@@ -172,13 +131,6 @@ final class Tables {
                 .column(base, row -> row.result(base))
                 .column(other, row -> row.result(other))
                 .column("times as long", row -> row.ratio(other, base, MICROS).text(Figures::ratio));
-    }
-
-    private static List<String> served(String title, Results results, String system, Step gets) {
-        return List.of(
-                title,
-                new Measured(results, BESIDE_ETCD, Step.PUT_64.title()).result(system),
-                new Measured(results, BESIDE_ETCD, gets.title()).result(system));
     }
 
     private void engine(Results results) {
@@ -385,7 +337,8 @@ final class Tables {
                         .column("plain", row -> row.result(VerifiedPart.PLAIN))
                         .column("with its proof", row -> row.result(VerifiedPart.CHECKED))
                         .column("ratio", speed(VerifiedPart.CHECKED, VerifiedPart.PLAIN))
-                        .column("ratio without Bouncy Castle", speed(VerifiedPart.JDK_ONLY, VerifiedPart.PLAIN))
+                        .column("without Bouncy Castle", row -> row.result(VerifiedPart.JDK_ONLY))
+                        .column("its ratio", speed(VerifiedPart.JDK_ONLY, VerifiedPart.PLAIN))
                         .column("the longest", median(VerifiedPart.CHECKED, MAX_MICROS, Figures::time)));
         put(
                 "verified-space",

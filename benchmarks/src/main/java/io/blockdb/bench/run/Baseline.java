@@ -15,6 +15,9 @@ import java.util.List;
 public record Baseline(Path home, List<Path> engineJars) {
     private static final String PREFIX = "baseline ";
 
+    /** Ends the title of a row that concerns only the baseline. */
+    public static final String ROW = " of the baseline";
+
     /** Finds the files of a distribution, and makes its class archives, which a first start would make during a measurement. */
     static Baseline prepare(Path directory) throws IOException {
         if (!Files.isExecutable(directory.resolve("bin/blockdb-server"))) {

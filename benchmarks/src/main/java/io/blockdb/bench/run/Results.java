@@ -32,6 +32,17 @@ public record Results(Map<String, String> facts, List<String> gaps, List<Sample>
         return Files.exists(file) ? JSON.readValue(file.toFile(), Results.class) : empty();
     }
 
+    /** These results without the samples of a baseline. */
+    public Results withoutBaseline() {
+        return new Results(
+                facts,
+                gaps,
+                samples.stream()
+                        .filter(sample -> !Baseline.isBaseline(sample.system())
+                                && !sample.row().endsWith(Baseline.ROW))
+                        .toList());
+    }
+
     /** Replaces the file at once. Each sample has a line, and its figures have five digits. */
     public void write(Path file) throws IOException {
         List<String> lines = new ArrayList<>();

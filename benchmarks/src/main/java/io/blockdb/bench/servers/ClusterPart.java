@@ -3,6 +3,7 @@ package io.blockdb.bench.servers;
 import io.blockdb.bench.load.FirstWrite;
 import io.blockdb.bench.load.Protocol;
 import io.blockdb.bench.load.Traffic;
+import io.blockdb.bench.run.Baseline;
 import io.blockdb.bench.run.Figure;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -98,7 +99,7 @@ public final class ClusterPart extends ServersPart {
                 settle();
                 sample(EARLY, Step.PUT_16.title(), first.name(), 1, () -> early(first));
                 first.fill();
-                warmUp("three members of the baseline", first.members(), all, 1);
+                warmUp("three members" + Baseline.ROW, first.members(), all, 1);
             }
             warmUp("one server", alone, all, 0.15);
             runOnce(etcd.members(), all);

@@ -2,6 +2,7 @@ package io.blockdb.bench.servers;
 
 import io.blockdb.bench.load.Protocol;
 import io.blockdb.bench.load.StreamLoad;
+import io.blockdb.bench.run.Baseline;
 import io.blockdb.bench.run.Child;
 import io.blockdb.bench.run.Figure;
 import java.net.InetSocketAddress;
@@ -81,7 +82,7 @@ public final class ServerPart extends ServersPart {
         List<Row> all = Stream.concat(etcdRows.stream(), redisRows.stream()).toList();
         warmUp("one server", own, all, 1);
         if (!baseline.isEmpty()) {
-            warmUp("one server of the baseline", baseline.get(0).members(), all, 1);
+            warmUp("one server" + Baseline.ROW, baseline.get(0).members(), all, 1);
         }
         runOnce(etcd.members(), etcdRows);
         rounds(round -> {

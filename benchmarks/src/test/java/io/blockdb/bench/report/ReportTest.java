@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.bench.engine.EnginePart;
-import io.blockdb.bench.engine.LongEnginePart;
+import io.blockdb.bench.engine.LongPart;
 import io.blockdb.bench.engine.Workload;
 import io.blockdb.bench.run.Figure;
 import io.blockdb.bench.run.Results;
@@ -81,7 +81,7 @@ class ReportTest {
     }
 
     @Test
-    void ratiosAreTakenWithinARoundAndAShorterTimeIsAGain() throws IOException {
+    void aRatioIsTheQuotientOfItsRowAndAShorterTimeIsAGain() throws IOException {
         add(Workload.READRANDOM, "BlockDB", Figure.PER_SECOND, 1000, 2000, 9000, 5000);
         add(Workload.READRANDOM, "RocksDB", Figure.PER_SECOND, 4000, 4000, 3000);
         add(Workload.OPENCRASHED, "BlockDB", Figure.MICROS, 500_000);
@@ -91,7 +91,7 @@ class ReportTest {
 
         String pages = report();
 
-        assertTrue(pages.contains("| gets | 3,500 | 4,000 | 0.25–0.50–3.00 |\n"), pages);
+        assertTrue(pages.contains("| gets | 3,500 | 4,000 | 0.88 (0.25–3.00) |\n"), pages);
         assertTrue(pages.contains("| open after kill -9 | 500 ms | 2 s | 4.00 |\n"), pages);
         assertTrue(pages.contains("Not measured: `the scan: $1 failed`"), pages);
         String chart = Files.readString(directory.resolve("internals/performance/summary.svg"));
@@ -100,26 +100,25 @@ class ReportTest {
     }
 
     @Test
-    void theDefaultTableIsComparedWithThatOfTheBaseline() throws IOException {
+    void theDefaultTableIsComparedWithEachConfigurationOfRocksDb() throws IOException {
         save(
-                "long-engine",
+                "long-load",
                 "new",
-                load("BlockDB", 600),
-                load("RocksDB", 150),
-                load("baseline 1", 500),
-                load("BlockDB, default table", 300),
-                load("baseline 1, default table", 200));
+                load(LongPart.ROCKSDB_ZSTD, 100),
+                load(LongPart.ROCKSDB, 600),
+                load(LongPart.ROCKSDB_LOOKUPS, 200),
+                load(LongPart.WRITE_ONCE, 300));
 
         String pages = report();
 
-        assertTrue(pages.contains("| puts in batches of 1,000 | 300 | 150 | 200 | 2.00 | 1.50 |\n"), pages);
-        assertTrue(pages.contains("| puts in batches of 1,000 | 600 | 150 | 300 | 500 | 4.00 | 1.20 |\n"), pages);
+        assertTrue(
+                pages.contains("| puts in batches of 1,000 | 300 | 600 | 0.50 | 200 | 1.50 | 100 | 3.00 |\n"), pages);
     }
 
     @Test
-    void eachRowOfTheReadmeIsComparedWithItsOwnVariantOfTheBaseline() throws IOException {
+    void eachMainFigureIsComparedWithItsOwnVariantOfTheBaseline() throws IOException {
         save(
-                "long-engine",
+                "long-load",
                 "new",
                 load("baseline 1", 500),
                 load("BlockDB, default table", 300),
@@ -136,14 +135,21 @@ class ReportTest {
                 fixedRate(ServersPart.BESIDE_ETCD, "BlockDB", 2e3, Figure.FAILED, 0),
                 fixedRate(ServersPart.BESIDE_ETCD, "baseline 1", 8e3, Figure.FAILED, 0));
 
-        String pages = report();
+        report();
 
+        String compared = Files.readString(directory.resolve("baseline.md"));
         for (String line : List.of(
                 "into the default table | 300 | 200 | 1.50 |",
                 "| three members: puts a second | 400 | 800 | 0.50 |",
                 "| three members: latency of a put, p99 | 2 ms | 8 ms | 4.00 |")) {
-            assertTrue(pages.contains(line + "\n"), line);
+            assertTrue(compared.contains(line + "\n"), line);
         }
+
+        for (String part : List.of("long-load", "cluster", "long-cluster")) {
+            save(part, "without a baseline");
+        }
+        report();
+        assertFalse(Files.exists(directory.resolve("baseline.md")));
     }
 
     private static Sample puts(String system, double rate) {
@@ -151,23 +157,26 @@ class ReportTest {
     }
 
     private static Sample load(String system, double rate) {
-        return new Sample(LongEnginePart.GROUP, LongEnginePart.LOAD, system, 1, Map.of(Figure.PER_SECOND, rate));
+        return new Sample(LongPart.GROUP, LongPart.LOAD, system, 1, Map.of(Figure.PER_SECOND, rate));
     }
 
     @Test
     void theLongRunFillsTheReadmeAndThePlots() throws IOException {
         List<Point> stall = List.of(new Point(600, 1000), new Point(0, 0), new Point(300, 1_000_000));
-        String group = LongEnginePart.GROUP;
+        String group = LongPart.GROUP;
         save(
                 "long-engine",
                 "new",
-                new Sample(group, LongEnginePart.LOAD, "BlockDB", 1, Map.of(Figure.PER_SECOND, 300.0), stall),
-                new Sample(group, LongEnginePart.LOAD, "RocksDB", 1, Map.of(Figure.PER_SECOND, 150.0)),
-                new Sample(group, LongEnginePart.LOAD, "baseline 1", 1, Map.of(Figure.PER_SECOND, 100.0)),
+                new Sample(group, LongPart.LOAD, "BlockDB", 1, Map.of(Figure.PER_SECOND, 300.0), stall),
+                new Sample(group, LongPart.LOAD, "RocksDB", 1, Map.of(Figure.PER_SECOND, 150.0)),
+                new Sample(group, LongPart.LOAD, "baseline 1", 1, Map.of(Figure.PER_SECOND, 100.0)));
+        save(
+                "long-load",
+                "new",
                 load("BlockDB, default table", 225),
-                new Sample(group, LongEnginePart.LOAD, "baseline 1, default table", 1, Map.of(), stall),
-                new Sample(group, LongEnginePart.SPACE, "BlockDB, default table", 1, Map.of(Figure.BYTES, 200.0)),
-                new Sample(group, LongEnginePart.SPACE, "RocksDB", 1, Map.of(Figure.BYTES, 100.0)));
+                load("RocksDB", 150),
+                new Sample(group, LongPart.SPACE, "BlockDB, default table", 1, Map.of(Figure.BYTES, 200.0)),
+                new Sample(group, LongPart.SPACE, "RocksDB", 1, Map.of(Figure.BYTES, 100.0)));
         save(
                 "long-cluster",
                 "new",
@@ -187,11 +196,11 @@ class ReportTest {
                                 Figure.FAILED,
                                 4.0)));
 
-        assertTrue(report().contains("| puts in batches of 1,000 | 300 | 150 | 225 | 100 | 2.00 | 3.00 |\n"));
+        assertTrue(report().contains("| puts in batches of 1,000 | 300 | 150 | 2.00 |\n"));
 
         String readme = Files.readString(directory.resolve("README.md"));
-        assertTrue(readme.contains("unsynced batches | 225 | RocksDB: 150 | 1.50 |\n"), readme);
-        assertTrue(readme.contains("not yet compressed | 200 | RocksDB: 100 | 0.50 |\n"), readme);
+        assertTrue(readme.contains("unsynced batches | 225 | RocksDB with LZ4: 150 | 1.50 |\n"), readme);
+        assertTrue(readme.contains("after compression | 200 | RocksDB with LZ4: 100 | 0.50 |\n"), readme);
         assertTrue(readme.contains("with TLS | 4 ms | etcd: 1 ms | 0.25 |\n\nMeasured at commit new"), readme);
         String plot = Files.readString(directory.resolve("internals/performance/long-engine.svg"));
         assertTrue(plot.contains("'186.7,90.0 298.3,220.0 410.0,155.0'"), "the rate falls to 0: " + plot);
@@ -229,7 +238,7 @@ class ReportTest {
     }
 
     @Test
-    void theBaselineOfTheClusterIsOnItsPageButNotInTheReadme() throws IOException {
+    void aBaselineIsInTheRawTablesButOnNoPage() throws IOException {
         save(
                 "long-cluster",
                 "new",
@@ -239,20 +248,28 @@ class ReportTest {
                 fixedRate(ServersPart.BESIDE_ETCD, "baseline 1", 8e3, Figure.MEMBERS_CPU_MICROS, 1800),
                 fixedRate(LongClusterPart.RESTART, "BlockDB", 5e5, Figure.MICROS, 2e7),
                 fixedRate(LongClusterPart.RESTART, "baseline 1", 1e6, Figure.FAILED, 7));
+        save(
+                "cluster",
+                "new",
+                new Sample(
+                        ServersPart.WARM_UP,
+                        "three members of the baseline",
+                        "BlockDB",
+                        1,
+                        Map.of(Figure.MICROS, 1.0)));
 
         String pages = report();
 
         for (String line : List.of(
                 "| BlockDB | – | – | 100 ms | – | – | – | – | 40 % |",
-                "| baseline 1 | – | – | 8 ms | – | – | – | 1.8 ms | – |",
-                "| baseline 1 | – | – | 1 s | – | – | 7 | – |",
                 "| BlockDB | – | – | 500 ms | – | – | – | 20 s |",
-                "| p99 | 2.00 | 0.25 |",
-                "| processor time for a put | 1.50 | 0.50 |",
-                "| p99 during a rolling restart | – | 0.50 |")) {
+                "| p99 | 2 ms | 1 ms | 0.50 |",
+                "| processor time for a put | 900 µs | 600 µs | 0.67 |",
+                "| p99 during a rolling restart | 500 ms | – | – |")) {
             assertTrue(pages.contains(line + "\n"), line);
         }
-        assertFalse(Files.readString(directory.resolve("README.md")).contains("baseline 1"));
+        assertFalse(pages.contains("baseline 1") || pages.contains("members of the baseline"), pages);
+        assertTrue(Files.readString(directory.resolve("long-cluster.md")).contains("baseline 1"));
     }
 
     private static Sample spread(String row, String system, double leader, double follower) {
@@ -299,7 +316,7 @@ class ReportTest {
                                 + " JDK 17 (proofs), and at commit c on host c, JDK 17 (puts to three members).\n"),
                 pages);
         assertTrue(
-                pages.contains("HTTP | – | – |\n\nMeasured at commit b on host b, JDK 17 (one server),"
+                pages.contains("\nMeasured at commit b on host b, JDK 17 (one server),"
                         + " and at commit c on host c, JDK 17 (three members).\n"),
                 pages);
     }
@@ -315,10 +332,9 @@ class ReportTest {
         tables.putAll(new ForwardingTables(engine).tables());
         tables.putAll(Tables.ofCompressed(engine));
         tables.putAll(new DiskTables(engine).tables());
-        tables.putAll(new LongTables(engine, engine).tables());
-        ReadmeTable main = new ReadmeTable(engine, engine, engine, engine, engine);
+        tables.putAll(new LongTables(engine, engine, engine).tables());
+        ReadmeTable main = new ReadmeTable(engine, engine, engine, engine, engine, engine);
         tables.put(ReadmeTable.NAME, main.text());
-        tables.put(ReadmeTable.BASELINE, main.besideBaseline());
         assertEquals(
                 tables.keySet(),
                 Pattern.compile("<!-- table (\\S+) -->\n\n[^<]+\n<!-- end -->")

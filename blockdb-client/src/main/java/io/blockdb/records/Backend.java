@@ -5,11 +5,16 @@ import io.blockdb.base.TableName;
 import io.blockdb.client.Key;
 import io.blockdb.client.Table;
 import io.blockdb.client.rows.StoredRecord;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
+import io.blockdb.service.DiffResult;
+import io.blockdb.service.ReadPoint;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -39,6 +44,14 @@ interface Backend {
             List<StoredVersion> versions,
             @Nullable StoredVersion older,
             @Nullable String cursor) {}
+
+    /**
+     * Some keys that one batch wrote, in any shard. They include the last 100 in each shard that the caller may see.
+     *
+     * @param first a sequence number from which the batch has all entries, up to the one that was asked for
+     * @param withheld whether the batch also wrote keys that the caller may not see
+     */
+    record BatchKeys(long first, List<Key> keys, boolean withheld) {}
 
     /** Returns a table's properties, or empty unless the table was explicitly created and the caller may use it. */
     Optional<TableInfo> table(String name);
@@ -88,6 +101,31 @@ interface Backend {
     VerifierKey firstKey();
 
     Revisions history(Key key, int size, @Nullable String cursor);
+
+    /** Reads one page of the activity log. The result is never verified against proofs. */
+    ActivityResult activity(ActivityRequest request);
+
+    /**
+     * Reads one page of a diff from the beginning of the ledger, which has the state of each record. Returns empty if
+     * the time is in the future or before the first block. The result is never verified against proofs.
+     */
+    Optional<DiffResult> state(ReadPoint at, DiffQuery query);
+
+    /**
+     * Returns a version from {@link #activity} or {@link #state} as {@link #history} has it: verified if reads must be,
+     * and with its value even if the listing omitted that.
+     */
+    StoredVersion completed(Key key, StoredVersion listed);
+
+    /**
+     * Returns a warning for each of a table's recording gaps in a period.
+     *
+     * @param from the start of the period, exclusive; null if it has none
+     */
+    List<String> gaps(TableName table, @Nullable ReadPoint from, ReadPoint to);
+
+    /** Lists the batch that wrote one of a key's entries. The result is never verified against proofs. */
+    BatchKeys batch(Key key, long sequence);
 
     /**
      * Returns the receipt of one of a key's entries, or empty if there is no such entry.

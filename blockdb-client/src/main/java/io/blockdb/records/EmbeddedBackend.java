@@ -8,17 +8,26 @@ import io.blockdb.client.rows.StoredRecord;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.ConflictException;
 import io.blockdb.db.Cursor;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.KeyRange;
+import io.blockdb.db.LedgerFeed;
 import io.blockdb.db.Options;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.ReadPoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -212,6 +221,58 @@ record EmbeddedBackend(BlockDb db) implements Backend {
                 entry.expiresAt(),
                 entry.author(),
                 entry.time());
+    }
+
+    private LocalStore store() {
+        return new LocalStore(() -> db);
+    }
+
+    @Override
+    public ActivityResult activity(ActivityRequest request) {
+        return call(() -> store().moment(ReadPoint.NOW).activity(request, principal -> true));
+    }
+
+    @Override
+    public Optional<DiffResult> state(ReadPoint at, DiffQuery query) {
+        return call(() -> {
+            try {
+                return Optional.of(store().moment(at).diff(null, query));
+            } catch (NoSuchMomentException outside) {
+                return Optional.empty();
+            }
+        });
+    }
+
+    @Override
+    public StoredVersion completed(Key key, StoredVersion listed) {
+        return listed.lacksValue()
+                ? call(() -> stored(page(key, listed.sequence(), 1).revisions().get(0)))
+                : listed;
+    }
+
+    @Override
+    public List<String> gaps(TableName table, @Nullable ReadPoint from, ReadPoint to) {
+        return call(() -> store().breakWarnings(table, from, to));
+    }
+
+    @Override
+    public BatchKeys batch(Key key, long sequence) {
+        return call(() -> {
+            var block = new LedgerFeed(db.engine()).block(sequence);
+            long base = block.header().firstSequence();
+            int first = (int) (sequence - base);
+            while (first > 0 && block.leaf(first - 1).joined()) {
+                first--;
+            }
+            List<Key> keys = new ArrayList<>();
+            boolean joined = true;
+            for (int i = first; joined; i++) {
+                EntryLeaf leaf = block.leaf(i);
+                joined = leaf.joined();
+                keys.add(new Key(leaf.table().toString(), leaf.key()));
+            }
+            return new BatchKeys(base + first, keys, false);
+        });
     }
 
     @Override

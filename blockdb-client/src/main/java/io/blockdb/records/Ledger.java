@@ -1,13 +1,17 @@
 package io.blockdb.records;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Table;
+import io.blockdb.client.rows.RowSelection;
 import io.blockdb.db.BlockDb;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -104,6 +108,29 @@ public final class Ledger implements AutoCloseable {
         if (!all.isEmpty()) {
             commit(all);
         }
+    }
+
+    /**
+     * Returns one page of the changes of several selections, for use by the Hibernate library.
+     *
+     * @param records returns this ledger's records of a table
+     * @hidden
+     */
+    @Internal
+    public <T> ChangePage<T> changes(List<RowSelection> rows, Function<String, Records<T>> records, ChangeQuery query) {
+        return Selection.changes(Selection.of(rows, records), query);
+    }
+
+    /**
+     * Returns one page of several selections as they were at a time, for use by the Hibernate library.
+     *
+     * @param records returns this ledger's records of a table
+     * @hidden
+     */
+    @Internal
+    public <T> PastState<T> at(
+            List<RowSelection> rows, Function<String, Records<T>> records, Instant time, @Nullable String cursor) {
+        return Selection.at(Selection.of(rows, records), time, cursor);
     }
 
     /** Commits writes atomically under the current user, and returns the sequence number of the first. */

@@ -3,6 +3,7 @@ package io.blockdb.records;
 import io.blockdb.client.Key;
 import io.blockdb.proof.Receipt;
 import io.blockdb.records.LedgerException.Reason;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -116,6 +117,30 @@ public final class Records<T> {
     }
 
     /**
+     * Returns one page of this table's changes, newest first. No index is used: the ledger is scanned backwards until
+     * the page is full, so give the query a period if few changes match.
+     */
+    public ChangePage<T> changes(ChangeQuery query) {
+        return Selection.changes(List.of(new Selection<>(this, null, "", "")), query);
+    }
+
+    /**
+     * Returns one page of a record's changes, newest first. Unlike {@link #history}, the result has the recording gaps,
+     * and the SQL transaction of each change.
+     */
+    public ChangePage<T> changes(String key, ChangeQuery query) {
+        return Selection.changes(List.of(Selection.ofKey(this, key)), query);
+    }
+
+    /**
+     * Returns a record as the ledger had it at a time, which is compared with {@link Version#time}. The result has one
+     * row, or none if the record was absent. A time in the future means the present.
+     */
+    public PastState<T> at(String key, Instant time) {
+        return Selection.at(List.of(Selection.ofKey(this, key)), time, null);
+    }
+
+    /**
      * Returns the receipt (inclusion proof) of a record's newest version, as JSON that {@code blockdb-cli check} can
      * verify offline. Returns empty if the record was never written.
      */
@@ -137,6 +162,10 @@ public final class Records<T> {
         return ledger.backend();
     }
 
+    String table() {
+        return table;
+    }
+
     Key key(String key) {
         return Key.of(table, key);
     }
@@ -147,7 +176,7 @@ public final class Records<T> {
                 .clone();
     }
 
-    private T decode(String key, byte[] value) {
+    T decode(String key, byte[] value) {
         return convert(decoder, value, "decoder", key);
     }
 

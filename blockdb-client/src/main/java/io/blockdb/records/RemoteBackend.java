@@ -1,6 +1,7 @@
 package io.blockdb.records;
 
 import io.blockdb.base.Author;
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.Batch;
 import io.blockdb.client.BlockDbClient;
@@ -19,18 +20,26 @@ import io.blockdb.client.UnprovedException;
 import io.blockdb.client.rows.StoredRecord;
 import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.BatchCalls;
 import io.blockdb.client.wire.BulkCalls;
+import io.blockdb.client.wire.DiffCalls;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.db.DiffQuery;
 import io.blockdb.db.TableInfo;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.records.LedgerException.Reason;
+import io.blockdb.service.ActivityRequest;
+import io.blockdb.service.ActivityResult;
 import io.blockdb.service.Cut;
+import io.blockdb.service.DiffResult;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.StoreSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,7 +62,7 @@ import org.jspecify.annotations.Nullable;
  * record's history is built from checked receipts, and the server's listing only determines which receipts to fetch.
  */
 final class RemoteBackend implements Backend {
-    /** How long the list of tables is cached. It is short because a restore can remove a table. */
+    /** How long the tables and the shard layout are cached. It is short because a restore can remove a table. */
     private static final long TABLES_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The HTTP statuses below 500 for which a retry may succeed: timeout, locked and rate limited. */
@@ -63,6 +72,9 @@ final class RemoteBackend implements Backend {
     private final @Nullable TrustedDatabase trusted;
     private volatile Tables tables = new Tables(Map.of(), 0);
     private volatile boolean mayLoseWrites = true;
+    private volatile @Nullable Layout layout;
+
+    private record Layout(Optional<ShardLayout> shards, long readNanos) {}
 
     private record Tables(Map<String, StoreSnapshot.Table> created, long listedNanos) {}
 
@@ -268,12 +280,13 @@ final class RemoteBackend implements Backend {
                     listed.author(),
                     listed.time());
         }
-        ProvedReceipt proved = client.receipt(listed.key(), listed.sequence())
+        return proved(trusted, listed.key(), listed.sequence());
+    }
+
+    private StoredVersion proved(TrustedDatabase trusted, Key key, long sequence) {
+        ProvedReceipt proved = client.receipt(key, sequence)
                 .orElseThrow(() -> UnprovedException.of(
-                        "the server lists entry " + listed.sequence() + " of " + listed.key()
-                                + ", but has no receipt for it",
-                        "",
-                        null));
+                        "the server lists entry " + sequence + " of " + key + ", but has no receipt for it", "", null));
         ProvedEntry entry = proved.entry();
         long erasure = entry.value() == null && !entry.deletion() ? trusted.requireErasure(proved) : -1;
         return new StoredVersion(
@@ -284,6 +297,77 @@ final class RemoteBackend implements Backend {
                 entry.expiresAt(),
                 entry.author(),
                 entry.time());
+    }
+
+    @Override
+    public ActivityResult activity(ActivityRequest request) {
+        return call(() -> client.call(DiffCalls.untrustedActivity(request)));
+    }
+
+    @Override
+    public Optional<DiffResult> state(ReadPoint at, DiffQuery query) {
+        return call(() -> client.call(DiffCalls.page(null, at, query, false).orEmptyIf(ApiProblem::isMissingMoment)));
+    }
+
+    @Override
+    public StoredVersion completed(Key key, StoredVersion listed) {
+        if (trusted != null) {
+            return call(() -> proved(trusted, key, listed.sequence()));
+        } else if (!listed.lacksValue()) {
+            return listed;
+        }
+        return new StoredVersion(
+                listed.sequence(),
+                false,
+                receipt(key, listed.sequence()).map(Receipt::value).orElse(null),
+                -1,
+                listed.expiresAt(),
+                listed.author(),
+                listed.time());
+    }
+
+    @Override
+    public List<String> gaps(TableName table, @Nullable ReadPoint from, ReadPoint to) {
+        return call(() -> client.call(DiffCalls.breaks(table, from, to)));
+    }
+
+    /**
+     * Lists the end of the batch in the entry's shard. A batch that spans shards is a transaction, and only its bundle
+     * of receipts leads to the other shards. The server refuses a bundle unless the caller may see all its entries.
+     */
+    @Override
+    public BatchKeys batch(Key key, long sequence) {
+        return call(() -> {
+            Optional<ShardLayout> shards = layout();
+            LedgerId ledger = shards.map(found -> found.ledger(found.shardOf(TableName.of(key.table()), key.bytes())))
+                    .orElse(null);
+            BatchCalls.Listing end = client.call(BatchCalls.listing(sequence, 0).in(ledger));
+            if (end.count() > end.keys().size()) {
+                end = client.call(
+                        BatchCalls.listing(sequence, end.count() - end.keys().size())
+                                .in(ledger));
+            }
+            // The caller's entries end no later than the batch, and no other batch lies between them.
+            long first = Math.min(sequence, end.lastSequence() + 1 - end.count());
+            Optional<List<BatchCalls.Written>> all = shards.isEmpty() || end.transaction() == null
+                    ? Optional.empty()
+                    : client.call(BatchCalls.ofAllShards(end.transaction()));
+            return new BatchKeys(
+                    first,
+                    all.orElse(end.keys()).stream()
+                            .map(each -> new Key(each.table().toString(), each.key()))
+                            .toList(),
+                    all.isEmpty() && (end.withheld() || (shards.isPresent() && end.transaction() != null)));
+        });
+    }
+
+    private Optional<ShardLayout> layout() {
+        Layout known = layout;
+        if (known == null || System.nanoTime() - known.readNanos() > TABLES_NANOS) {
+            known = new Layout(client.call(BatchCalls.layout()), System.nanoTime());
+            layout = known;
+        }
+        return known.shards();
     }
 
     @Override

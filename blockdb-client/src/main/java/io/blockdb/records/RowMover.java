@@ -230,6 +230,9 @@ final class RowMover {
                 .map(Decoded::content)
                 .filter(RowTransaction.class::isInstance)
                 .toList();
+        if (compared.stream().anyMatch(each -> each.tables().contains(Reasons.TABLE))) {
+            Reasons.prepare(ledger);
+        }
         compared.stream().flatMap(each -> each.tables().stream()).distinct().forEach(ledger::requireTableForRows);
         Map<Key, StoredRecord> records = ledger.findAll(
                 compared.stream().flatMap(each -> each.keys().stream()).toList());

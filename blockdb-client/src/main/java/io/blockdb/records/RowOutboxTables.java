@@ -99,9 +99,11 @@ record RowOutboxTables(OutboxTable source, Ledger ledger) implements RowOutbox {
     }
 
     @Override
-    public void add(Connection connection, Author author, List<RowChange> changes) {
+    public void add(Connection connection, Author author, List<RowChange> changes, String reason) {
         if (!changes.isEmpty()) {
-            insert(connection, new RowTransaction(author, Instant.now(), changes, Map.of()));
+            new RowTransaction(author, Instant.now(), changes, Map.of())
+                    .encode(reason)
+                    .forEach(content -> OutboxTable.insert(connection, content));
         }
     }
 
@@ -115,7 +117,7 @@ record RowOutboxTables(OutboxTable source, Ledger ledger) implements RowOutbox {
     }
 
     private static void insert(Connection connection, RowTransaction transaction) {
-        transaction.encode().forEach(content -> OutboxTable.insert(connection, content));
+        transaction.encode("").forEach(content -> OutboxTable.insert(connection, content));
     }
 
     @Override

@@ -42,18 +42,26 @@ record RowTransaction(Author author, Instant time, List<RowChange> changes, Map<
                 .toList();
     }
 
-    /** Encodes the changes as JSON, split over as many outbox rows as the limits on their number and size require. */
-    List<byte[]> encode() {
+    /**
+     * Encodes the changes as JSON, split over as many outbox rows as the limits on their number and size require.
+     *
+     * @param reason the transaction's reason, which each row gets as one more change; empty for none
+     */
+    List<byte[]> encode(String reason) {
         if (changes.size() <= CHANGES_MAX) {
-            byte[] json = toJson();
+            byte[] json = reason.isEmpty()
+                    ? toJson()
+                    : with(Stream.concat(changes.stream(), Stream.of(Reasons.insert(reason)))
+                                    .toList())
+                            .toJson();
             if (json.length <= SourceTransaction.BYTES_MAX / 2 || changes.size() <= 1) {
                 SourceTransaction.requireAtMost(SourceTransaction.BYTES_MAX, json.length, "bytes");
                 return List.of(json);
             }
         }
         int half = changes.size() / 2;
-        List<byte[]> parts = new ArrayList<>(with(changes.subList(0, half)).encode());
-        parts.addAll(with(changes.subList(half, changes.size())).encode());
+        List<byte[]> parts = new ArrayList<>(with(changes.subList(0, half)).encode(reason));
+        parts.addAll(with(changes.subList(half, changes.size())).encode(reason));
         return parts;
     }
 

@@ -3,6 +3,7 @@ package io.blockdb.records;
 import io.blockdb.base.Author;
 import io.blockdb.base.TimeText;
 import io.blockdb.db.FieldChange;
+import io.blockdb.db.RecordChange;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Function;
@@ -25,14 +26,41 @@ record StoredVersion(
         Instant time) {
     private static final byte[] NO_FIELDS = {'{', '}'};
 
+    /** Converts a value of a diff or the activity log. The result {@linkplain #lacksValue may lack} its bytes. */
+    static StoredVersion of(RecordChange.Value listed) {
+        return new StoredVersion(
+                listed.sequence(),
+                false,
+                listed.bytes(),
+                listed.erasureSequence(),
+                listed.expiresAt(),
+                listed.author(),
+                listed.time());
+    }
+
+    /** Returns whether a listing has omitted this version's value because of its length. */
+    boolean lacksValue() {
+        return value == null && !deletion && erasure < 0;
+    }
+
+    /** Returns the length of the value in bytes; 0 if there is none. */
+    int size() {
+        return value == null ? 0 : value.length;
+    }
+
+    /** Returns whether the record still existed with an older version when this one was written. */
+    boolean replaces(StoredVersion older) {
+        // A delete implies that the record existed, even if it had expired according to the block's timestamp.
+        return deletion || !older.isAbsentAt(time);
+    }
+
     /**
      * Converts this entry to a public {@link Version}, with the fields that have changed since the previous one.
      *
      * @param older the previous version; null if this is the record's first
      */
     <T> Version<T> after(@Nullable StoredVersion older, Function<byte[], T> decoder) {
-        // A delete implies that the record existed, even if it had expired according to the block's timestamp.
-        byte[] before = older == null || (!deletion && older.isAbsentAt(time)) ? NO_FIELDS : older.value;
+        byte[] before = older != null && replaces(older) ? older.value : NO_FIELDS;
         List<FieldChange> changes = FieldChange.between(before, deletion ? NO_FIELDS : value);
         boolean absent = isAbsentAt(Instant.now());
         Author by = Author.parse(author);

@@ -4,6 +4,13 @@
  * only converts calls, results and failures; the database validates every write. {@code Records} and the relay both
  * access it through a {@code Backend}.
  *
+ * <h2>Reading changes</h2>
+ *
+ * <p>A query reads one or more {@code Selection}s: a record, a table, or the rows that belong to one entity.
+ * {@code ChangeReader} merges their changes, and {@code PastReader} lists their state at a time. Both use the engine's
+ * activity log and diff, and add no index. {@code SourceCommits} finds each change's commit time and reason in the
+ * batch that the relay wrote. {@code ChangesTest} runs them on each kind of database.
+ *
  * <h2>Outbox relay</h2>
  *
  * <p>An application cannot commit atomically to both its JDBC database, the <i>source</i>, and BlockDB.

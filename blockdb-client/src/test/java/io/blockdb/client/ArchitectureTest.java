@@ -48,6 +48,8 @@ class ArchitectureTest extends ModuleRules {
                         "io.blockdb.base",
                         "io.blockdb.service",
                         "io.blockdb.db",
+                        "io.blockdb.db.find",
+                        "io.blockdb.ledger",
                         "org.jspecify.annotations"));
     }
 

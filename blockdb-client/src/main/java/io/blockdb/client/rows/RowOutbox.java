@@ -70,7 +70,16 @@ public interface RowOutbox {
      * Inserts a transaction's row changes into the outbox, as its last step before the commit. A large list is split
      * into several outbox rows, and so is delivered as several batches.
      */
-    void add(Connection connection, Author author, List<RowChange> changes);
+    default void add(Connection connection, Author author, List<RowChange> changes) {
+        add(connection, author, changes, "");
+    }
+
+    /**
+     * Inserts a transaction's row changes into the outbox, with a reason that can be erased from the ledger.
+     *
+     * @param reason why the transaction was made; empty for none
+     */
+    void add(Connection connection, Author author, List<RowChange> changes, String reason);
 
     /**
      * Inserts an outbox row which states that all SQL rows of the given tables were compared with their records. The

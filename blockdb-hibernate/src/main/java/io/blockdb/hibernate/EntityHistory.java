@@ -2,16 +2,21 @@ package io.blockdb.hibernate;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.Internal;
+import io.blockdb.client.rows.RowSelection;
 import io.blockdb.db.JsonObjects;
 import io.blockdb.hibernate.events.Recorder;
 import io.blockdb.hibernate.events.RelayTables;
 import io.blockdb.hibernate.events.SettingIntegrator;
 import io.blockdb.hibernate.mapping.Choice;
 import io.blockdb.hibernate.sql.RecordedTable;
+import io.blockdb.records.ChangePage;
+import io.blockdb.records.ChangeQuery;
 import io.blockdb.records.Ledger;
 import io.blockdb.records.LedgerException;
 import io.blockdb.records.Outbox;
+import io.blockdb.records.PastState;
 import io.blockdb.records.Records;
+import jakarta.persistence.EntityManager;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -20,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -48,6 +54,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class EntityHistory implements AutoCloseable {
+    private static final int REASON_LENGTH_MAX = 1000;
     private static final String SWITCHED_OFF = "the history is switched off with blockdb.enabled=false";
 
     /**
@@ -72,6 +79,8 @@ public final class EntityHistory implements AutoCloseable {
 
     @GuardedBy("this")
     private boolean closed;
+
+    private final Map<Class<?>, EntitySelections> selections = new ConcurrentHashMap<>();
 
     /**
      * The delivery status of the history, for monitoring. Raise an alert if a problem persists, or if the lag keeps
@@ -300,6 +309,78 @@ public final class EntityHistory implements AutoCloseable {
             throw new IllegalArgumentException("the recorded tables are " + names + ", not '" + table + "'");
         }
         return parts().ledger().records(table, JsonObjects::toBytes, JsonObjects::parse);
+    }
+
+    /** Returns the newest 20 {@linkplain #changes(Class, Object, ChangeQuery) changes of an entity}. */
+    public ChangePage<Map<String, @Nullable Object>> changes(Class<?> type, Object id) {
+        return changes(type, id, ChangeQuery.all());
+    }
+
+    /**
+     * Returns one page of an entity's changes, newest first. They are the changes of its rows in all its tables, and of
+     * the rows of its collections: elements, rows of join tables, and the recorded entities of a one-to-many
+     * association. A row that moves to another owner is in the history of both.
+     *
+     * <p>No index leads to a collection's rows, so the ledger is scanned backwards until the page is full. In a large
+     * ledger, give the query a period.
+     *
+     * @param type the entity's class. The tables of its subclasses are included
+     * @param id the entity's id, or the key of its record as a string
+     * @throws IllegalArgumentException if the class is no recorded entity, or the id does not fit it
+     * @throws LedgerException if the ledger fails. The first query for a class also needs the SQL database
+     */
+    public ChangePage<Map<String, @Nullable Object>> changes(Class<?> type, Object id, ChangeQuery query) {
+        return parts().ledger().changes(select(type, id), this::records, query);
+    }
+
+    /** Returns the first page of {@linkplain #at(Class, Object, Instant, String) an entity as it was at a time}. */
+    public PastState<Map<String, @Nullable Object>> at(Class<?> type, Object id, Instant time) {
+        return at(type, id, time, null);
+    }
+
+    /**
+     * Returns the rows of an entity and of its collections as the ledger had them at a time, the entity's own rows
+     * first. A page has up to 1,000 rows. The other parameters and the exceptions are those of
+     * {@link #changes(Class, Object, ChangeQuery)}.
+     *
+     * @param time the time, which is compared with the {@linkplain io.blockdb.records.Version#time delivery} of each
+     *     change, not with its commit. A time in the future means the present
+     * @param cursor null for the first page, and otherwise the previous page's {@link PastState#cursor}
+     */
+    public PastState<Map<String, @Nullable Object>> at(
+            Class<?> type, Object id, Instant time, @Nullable String cursor) {
+        return parts().ledger().at(select(type, id), this::records, time, cursor);
+    }
+
+    private List<RowSelection> select(Class<?> type, Object id) {
+        EntitySelections known = selections.get(type);
+        if (known == null) {
+            known = EntitySelections.of(
+                    parts().recorder().mapping(), type, parts().outbox().rows());
+            selections.put(type, known);
+        }
+        return known.select(Objects.requireNonNull(id, "id"));
+    }
+
+    /**
+     * Sets the reason or ticket of the current transaction, which each of its changes then has in
+     * {@link io.blockdb.records.SourceCommit#reason}. Call it at any time before the commit. A later call replaces the
+     * reason, and an empty string removes it. It has no effect if the history is switched off.
+     *
+     * <p>The reason is stored in the ledger's table {@code blockdb_reasons}, from which it can be erased.
+     *
+     * @param entities the entity manager of the transaction
+     * @param reason up to 1,000 characters
+     * @throws IllegalStateException if the entity manager has no transaction
+     */
+    public void setReason(EntityManager entities, String reason) {
+        if (reason.length() > REASON_LENGTH_MAX) {
+            throw new IllegalArgumentException(
+                    "a reason has at most " + REASON_LENGTH_MAX + " characters, not " + reason.length());
+        }
+        if (parts != null) {
+            parts.recorder().setReason(entities, reason);
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ import io.blockdb.client.rows.RowOutbox;
 import io.blockdb.hibernate.mapping.Choice;
 import io.blockdb.hibernate.mapping.RecordedMapping;
 import io.blockdb.hibernate.sql.RecordedTable;
+import jakarta.persistence.EntityManager;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -11,6 +12,7 @@ import org.hibernate.SessionFactory;
 import org.hibernate.SessionFactoryObserver;
 import org.hibernate.boot.Metadata;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.event.service.spi.EventListenerRegistry;
 import org.hibernate.event.spi.EventType;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +23,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class Recorder {
+    /** The mapping and the listener of the recorded factory. */
+    private record Installed(SessionFactoryImplementor factory, RecordedMapping mapping, WriteListener listener) {}
+
     private final RowOutbox outbox;
     private final Choice choice;
     private final AtomicBoolean attached = new AtomicBoolean();
     private volatile @Nullable List<RecordedTable> tables;
     private volatile @Nullable RelayTables relayTables;
+    private volatile @Nullable Installed installed;
 
     public Recorder(RowOutbox outbox, Choice choice) {
         this.outbox = outbox;
@@ -58,7 +64,9 @@ public final class Recorder {
                 outbox.createSourceTables();
                 RelayTables ofRelay = RelayTables.start(outbox, mapping.tables());
                 relayTables = ofRelay;
-                listen(factory.getEventEngine().getListenerRegistry(), new WriteListener(mapping, outbox, ofRelay));
+                WriteListener listener = new WriteListener(mapping, outbox, ofRelay);
+                listen(factory.getEventEngine().getListenerRegistry(), listener);
+                installed = new Installed(factory, mapping, listener);
                 tables = mapping.tables();
             }
 
@@ -67,6 +75,34 @@ public final class Recorder {
                 relayTables().ifPresent(RelayTables::release);
             }
         });
+    }
+
+    private Installed installed() {
+        Installed known = installed;
+        if (known == null) {
+            throw new IllegalStateException(
+                    "no EntityManagerFactory is recorded: build one with the EntityHistory's settings first");
+        }
+        return known;
+    }
+
+    /** Returns the recorded mapping, or throws an {@link IllegalStateException} until the factory has been built. */
+    public RecordedMapping mapping() {
+        return installed().mapping();
+    }
+
+    /** Sets the reason of an entity manager's current transaction, and throws if it has none that is recorded. */
+    public void setReason(EntityManager entities, String reason) {
+        SharedSessionContractImplementor session =
+                entities.isJoinedToTransaction() ? entities.unwrap(SharedSessionContractImplementor.class) : null;
+        if (session == null || !session.getTransactionCoordinator().isTransactionActive()) {
+            throw new IllegalStateException("a reason belongs to a transaction, and the EntityManager has none: call"
+                    + " setReason after the transaction has begun, as in a method with @Transactional");
+        } else if (!session.getFactory().getUuid().equals(installed().factory().getUuid())) {
+            throw new IllegalArgumentException(
+                    "the EntityManager belongs to a factory that this history does not record");
+        }
+        installed().listener().setReason(session, reason);
     }
 
     private static void listen(EventListenerRegistry events, WriteListener listener) {

@@ -49,6 +49,9 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
     /** The physical tables from which the transaction has read each table's rows. */
     private final Map<RecordedTable, Set<Location>> locations = new HashMap<>();
 
+    /** The reason that the application has given for the transaction; empty for none. */
+    private String reason = "";
+
     /**
      * The session that made the latest recorded write. This field and {@link #author} are null until the transaction
      * makes such a write.
@@ -72,6 +75,10 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         author = author == null || author.equals(present) ? present : SEVERAL;
         session = writer;
         unflushed = true;
+    }
+
+    void setReason(String text) {
+        reason = text;
     }
 
     TouchedRows of(RecordedTable table) {
@@ -168,7 +175,7 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         if (!foreign.isEmpty()) {
             relayTables.addForeignWrites(foreign);
         }
-        outbox.add(queries().connection(), author, changes);
+        outbox.add(queries().connection(), author, changes, reason);
         clear();
     }
 
@@ -199,5 +206,6 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         unflushed = false;
         session = null;
         author = null;
+        reason = "";
     }
 }

@@ -319,6 +319,11 @@ final class WriteListener
         }
     }
 
+    /** Sets the reason of a session's current transaction. */
+    void setReason(SharedSessionContractImplementor session, String reason) {
+        rowsOf(session.getTransactionCoordinator()).setReason(reason);
+    }
+
     private TransactionRows rowsOf(TransactionCoordinator coordinator) {
         WeakReference<TransactionRows> known = transactions.get(coordinator);
         TransactionRows rows = known == null ? null : known.get();

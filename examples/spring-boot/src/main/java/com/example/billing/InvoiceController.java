@@ -1,25 +1,28 @@
 package com.example.billing;
 
 import io.blockdb.hibernate.EntityHistory;
-import io.blockdb.records.History;
+import io.blockdb.records.ChangeQuery;
+import jakarta.persistence.EntityManager;
 import java.math.BigDecimal;
 import org.springframework.http.ResponseEntity;
 import org.springframework.stereotype.Controller;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.ui.Model;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
-import org.springframework.web.bind.annotation.ResponseBody;
 
 @Controller
 class InvoiceController {
     private final InvoiceRepository repository;
-    private final EntityHistory entities;
+    private final EntityManager entityManager;
+    private final EntityHistory history;
 
-    InvoiceController(InvoiceRepository repository, EntityHistory entities) {
+    InvoiceController(InvoiceRepository repository, EntityManager entityManager, EntityHistory history) {
         this.repository = repository;
-        this.entities = entities;
+        this.entityManager = entityManager;
+        this.history = history;
     }
 
     @GetMapping("/")
@@ -29,8 +32,23 @@ class InvoiceController {
     }
 
     @PostMapping("/invoices")
-    String save(@RequestParam long id, @RequestParam String customer, @RequestParam BigDecimal amount) {
-        repository.save(new Invoice(id, customer, amount));
+    @Transactional
+    String save(
+            @RequestParam long id,
+            @RequestParam String customer,
+            @RequestParam BigDecimal amount,
+            @RequestParam(defaultValue = "") String reason) {
+        history.setReason(entityManager, reason);
+        Invoice invoice = new Invoice(id, customer, amount);
+        repository.findById(id).ifPresent(stored -> invoice.getLines().addAll(stored.getLines()));
+        repository.save(invoice);
+        return "redirect:/";
+    }
+
+    @PostMapping("/invoices/{id}/lines")
+    @Transactional
+    String addLine(@PathVariable long id, @RequestParam String article, @RequestParam int pieces) {
+        repository.findById(id).orElseThrow().getLines().add(new Invoice.Line(article, pieces));
         return "redirect:/";
     }
 
@@ -41,19 +59,14 @@ class InvoiceController {
     }
 
     @GetMapping("/invoices/{id}/history")
-    String historyPage(@PathVariable String id, @RequestParam(required = false) String cursor, Model model) {
-        model.addAttribute("history", history(id, cursor));
+    String history(@PathVariable long id, @RequestParam(required = false) String cursor, Model model) {
+        ChangeQuery page = ChangeQuery.all().after(cursor);
+        model.addAttribute("history", history.changes(Invoice.class, id, page));
         return "history";
     }
 
-    @GetMapping("/invoices/{id}/history.json")
-    @ResponseBody
-    History<?> history(@PathVariable String id, @RequestParam(required = false) String cursor) {
-        return entities.records("invoices").history(id, 20, cursor);
-    }
-
-    @GetMapping(path = "/invoices/{id}/receipts/{sequence}", produces = "application/json")
-    ResponseEntity<String> receipt(@PathVariable String id, @PathVariable long sequence) {
-        return ResponseEntity.of(entities.records("invoices").receipt(id, sequence));
+    @GetMapping(path = "/receipts/{table}", produces = "application/json")
+    ResponseEntity<String> receipt(@PathVariable String table, @RequestParam String key, @RequestParam long entry) {
+        return ResponseEntity.of(history.records(table).receipt(key, entry));
     }
 }

@@ -53,20 +53,21 @@ class InvoiceHistoryTest {
     @Test
     void thePageShowsWhoChangedWhat() throws IOException {
         post("ann", "/invoices?id=17&customer=Acme&amount=120");
-        post("bob", "/invoices?id=17&customer=Acme&amount=100");
-        assertThat(get("/")).contains("/invoices/17/history");
+        post("ann", "/invoices/17/lines?article=Bolt&pieces=3");
+        post("bob", "/invoices?id=17&customer=Acme&amount=100&reason=T-874");
+        assertThat(get("/")).contains("/invoices/17/history", "3 × Bolt");
         post("ann", "/invoices/17/delete");
         awaitRelay();
 
         assertThat(get("/invoices/17/history"))
-                .containsSubsequence(
-                        "History of this invoice", "ann", "deleted", "bob", "amount: 120.00 → 100.00", "ann", "Acme");
-        assertThat(get("/invoices/17/history.json")).contains("\"user\":\"bob\"", "\"before\":\"120.00\"");
+                .containsSubsequence("ann", "deleted", "bob", "T-874", "amount: 120.00 → 100.00")
+                .containsSubsequence("T-874", "ann", "invoice_lines", "pieces: – → 3", "ann", "Acme")
+                .contains("pieces: 3 → –", "/receipts/invoice_lines?key=");
         assertThat(web.get().uri("/invoices/17/history")).hasStatus(401);
 
         long ofBob =
                 entities.records("invoices").history("17").versions().get(1).sequence();
-        Files.writeString(Path.of("target/receipt.json"), get("/invoices/17/receipts/" + ofBob));
+        Files.writeString(Path.of("target/receipt.json"), get("/receipts/invoices?key=17&entry=" + ofBob));
     }
 
     @Test
@@ -93,7 +94,8 @@ class InvoiceHistoryTest {
         jdbc.update("UPDATE invoice SET amount = 9000 WHERE id = 7");
         post("bob", "/invoices?id=7&customer=Apex&amount=9000");
         awaitRelay();
-        assertThat(get("/invoices/7/history")).containsSubsequence("bob", "may include earlier changes", "ann");
+        assertThat(get("/invoices/7/history"))
+                .containsSubsequence("Changes may be missing", "bob", "may include earlier changes", "ann");
     }
 
     @Test

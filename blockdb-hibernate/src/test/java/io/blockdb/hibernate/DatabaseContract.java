@@ -469,17 +469,20 @@ abstract class DatabaseContract {
             entities.find(Post.class, 0L).topics.remove("a");
             entities.find(Post.class, 0L).readers.remove("x");
         });
-        // Hibernate 7 fails by itself if removing an owner soft-deletes several rows of one collection.
-        app.as("cid", entities -> {
-            entities.find(Post.class, 0L).topics.add("c");
-            entities.find(Post.class, 0L).topics.remove("b");
+        app.as("cid", entities -> entities.find(Post.class, 0L).topics.add("c"));
+        // When Hibernate 7.4 removes an owner, it expects exactly one row in each collection with soft deletes.
+        app.as("ann", entities -> {
+            Post post = new Post();
+            post.id = 1;
+            post.topics.add("a");
+            post.readers.add("x");
+            entities.persist(post);
         });
-        app.assertWhole("post", "topic", "reader");
-        app.as("dan", entities -> entities.remove(entities.find(Post.class, 0L)));
-        assertEquals(List.of("ann: deleted=false id=0", "dan: deleted=true"), app.changes("post", "0"));
+        app.as("dan", entities -> entities.remove(entities.find(Post.class, 1L)));
+        assertEquals(List.of("ann: deleted=false id=1", "dan: deleted=true"), app.changes("post", "1"));
+        assertEquals(List.of("ann: name=[a] post=1", "dan: DELETED"), app.changes("topic", "1"));
         assertEquals(
-                List.of("ann: name=[a, b] post=0", "bob: name=[b]", "cid: name=[c]", "dan: DELETED"),
-                app.changes("topic", "0"));
+                List.of("ann: name=[a, b] post=0", "bob: name=[b]", "cid: name=[b, c]"), app.changes("topic", "0"));
         assertEquals(List.of("ann: name=x post=0", "bob: DELETED"), app.changes("reader", "0/x"));
         app.assertWhole("post", "topic", "reader");
     }

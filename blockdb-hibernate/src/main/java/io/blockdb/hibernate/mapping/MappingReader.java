@@ -49,7 +49,6 @@ final class MappingReader {
 
     private final Metadata metadata;
     private final SessionFactoryImplementor factory;
-    private final Choice choice;
     private final Product product;
     private final ColumnChoice columns;
 
@@ -69,7 +68,6 @@ final class MappingReader {
     MappingReader(Metadata metadata, SessionFactoryImplementor factory, Choice choice) {
         this.metadata = metadata;
         this.factory = factory;
-        this.choice = choice;
         Dialect dialect = factory.getJdbcServices().getDialect();
         this.product = productOf(dialect);
         this.columns = new ColumnChoice(choice, dialect);

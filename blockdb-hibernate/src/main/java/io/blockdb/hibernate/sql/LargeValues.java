@@ -125,12 +125,11 @@ final class LargeValues {
         } else if (!reference.matches("[0-9]{1,10}") || Long.parseLong(reference) > OID_MAX) {
             return ColumnType.TEXT.json(reference);
         }
-        Pieces pieces = offset -> queries.<byte @Nullable []>query(
+        Pieces pieces = offset -> queries.bytes(
                 "SELECT lo_get(oid, ?, " + PIECE_BYTES + ") FROM pg_largeobject_metadata WHERE oid = CAST(? AS oid)",
                 List.of(
                         (statement, at) -> statement.setLong(at, offset),
-                        (statement, at) -> statement.setLong(at, Long.parseLong(reference))),
-                found -> found.next() ? found.getBytes(1) : null);
+                        (statement, at) -> statement.setLong(at, Long.parseLong(reference))));
         byte[] first = pieces.at(0);
         if (first == null) {
             return ColumnType.TEXT.json(reference);

@@ -6,6 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutSeconds the transaction's remaining time, which becomes each query's timeout; 0 for no limit
  */
 public record Queries(Connection connection, int timeoutSeconds) {
-    interface Reader<T extends @Nullable Object> {
+    interface Reader<T> {
         T read(ResultSet result) throws SQLException;
     }
 
@@ -29,8 +30,13 @@ public record Queries(Connection connection, int timeoutSeconds) {
         });
     }
 
-    <T extends @Nullable Object> T query(String sql, List<Parameter> parameters, Reader<T> ofResult)
-            throws SQLException {
+    /** Runs a query for one binary value, and returns null if it finds no row or NULL. */
+    byte @Nullable [] bytes(String sql, List<Parameter> parameters) throws SQLException {
+        return query(sql, parameters, result -> Optional.ofNullable(result.next() ? result.getBytes(1) : null))
+                .orElse(null);
+    }
+
+    <T> T query(String sql, List<Parameter> parameters, Reader<T> ofResult) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             if (timeoutSeconds > 0) {
                 statement.setQueryTimeout(timeoutSeconds);

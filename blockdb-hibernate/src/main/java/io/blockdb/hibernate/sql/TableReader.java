@@ -269,11 +269,10 @@ public final class TableReader {
         }
         String source = " FROM " + table + (keyIsPrimary ? " FORCE INDEX (PRIMARY)" : "") + " WHERE " + conditions
                 + " LIMIT 1" + product.clause(lock == Lock.NONE ? Lock.NONE : Lock.HELD);
-        return offset -> queries.<byte @Nullable []>query(
+        return offset -> queries.bytes(
                 "SELECT SUBSTRING(" + column.sql() + ", " + (offset + 1) + ", " + LargeValues.PIECE_BYTES + ")"
                         + source,
-                parameters,
-                found -> found.next() ? found.getBytes(1) : null);
+                parameters);
     }
 
     private List<String> keyTexts(ResultSet result, ToIntFunction<Column> position) throws SQLException {

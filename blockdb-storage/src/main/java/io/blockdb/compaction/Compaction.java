@@ -55,6 +55,15 @@ public record Compaction(
         return bytes(upper) + bytes(lower);
     }
 
+    /** Sum of the entries of {@link #inputs}. */
+    public long inputEntries() {
+        return entries(upper) + entries(lower);
+    }
+
+    static long entries(List<SstableInfo> files) {
+        return files.stream().mapToLong(SstableInfo::entries).sum();
+    }
+
     static long bytes(List<SstableInfo> files) {
         long sum = 0;
         for (SstableInfo file : files) {

@@ -4,6 +4,7 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.MergingCursor;
 import io.blockdb.io.FileSystem;
 import io.blockdb.manifest.SstableInfo;
+import io.blockdb.sstable.SstableCoder;
 import io.blockdb.sstable.SstableFormat;
 import io.blockdb.sstable.SstableOptions;
 import io.blockdb.sstable.SstableSummary;
@@ -18,6 +19,7 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs compactions that are not trivial moves: a k-way merge of the inputs into new SSTables, which it syncs together
@@ -85,14 +87,16 @@ public final class CompactionJob {
      * Runs a compaction. If it fails, all of its output files are deleted.
      *
      * @param cursors one cursor for each of {@link Compaction#inputs}, with complete index keys; always closed
+     * @param coder the coder for outputs of version 2; null for version 1
      * @return the outputs in {@link Compaction#outputLevel}, sorted by key, with exactly the entries of the inputs
      * @throws CancellationException if {@code cancelled} returned true
      * @throws IllegalStateException if the number of entries differs from the manifest
      */
-    public List<SstableInfo> run(Compaction compaction, List<EntryCursor> cursors) throws IOException {
-        inputEntries = Outputs.entries(compaction.inputs());
+    public List<SstableInfo> run(Compaction compaction, List<EntryCursor> cursors, @Nullable SstableCoder coder)
+            throws IOException {
+        inputEntries = compaction.inputEntries();
         writtenEntries = 0;
-        Outputs outputs = new Outputs(compaction);
+        Outputs outputs = new Outputs(compaction, coder);
         try (MergingCursor merged = new MergingCursor(cursors)) {
             return outputs.write(merged);
         } catch (IOException | RuntimeException | Error e) {
@@ -112,13 +116,15 @@ public final class CompactionJob {
     /** Writes the output files of one compaction, and deletes them after a failure. */
     private final class Outputs {
         private final Compaction compaction;
+        private final @Nullable SstableCoder coder;
         private final List<SstableInfo> finished = new ArrayList<>();
         private final OutputSplitter splitter;
 
         private byte[] lastKey = new byte[64];
         private int lastKeyLength;
 
-        Outputs(Compaction compaction) {
+        Outputs(Compaction compaction, @Nullable SstableCoder coder) {
+            this.coder = coder;
             this.compaction = compaction;
             this.splitter = new OutputSplitter(options, compaction.grandparents());
         }
@@ -128,7 +134,7 @@ public final class CompactionJob {
             while (more) {
                 more = writeOne(merged);
             }
-            long found = entries(finished);
+            long found = Compaction.entries(finished);
             if (inputEntries != found) {
                 throw new IllegalStateException(
                         "a compaction of " + inputEntries + " entries read " + found + ": " + compaction);
@@ -145,7 +151,8 @@ public final class CompactionJob {
                     fileSystem,
                     SstableFormat.path(dataDirectory, number),
                     number,
-                    sstableOptions.apply(compaction.outputLevel()))) {
+                    sstableOptions.apply(compaction.outputLevel()),
+                    coder)) {
                 boolean more = true;
                 for (long count = 0; more && !isComplete(writer, merged, count); count++) {
                     if (count % ENTRIES_PER_CANCEL_CHECK == 0 && cancelled.getAsBoolean()) {
@@ -187,10 +194,6 @@ public final class CompactionJob {
                     cause.addSuppressed(e);
                 }
             }
-        }
-
-        private static long entries(List<SstableInfo> files) {
-            return files.stream().mapToLong(SstableInfo::entries).sum();
         }
     }
 }

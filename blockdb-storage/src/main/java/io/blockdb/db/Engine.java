@@ -253,6 +253,14 @@ public final class Engine {
     }
 
     /**
+     * Returns how often the index has stored data without its own compression because that failed, since the database
+     * was opened. It counts failed trainings, and values and pages that did not decode to their original.
+     */
+    public long indexCodingFailures() {
+        return state.index().compression().failures();
+    }
+
+    /**
      * Returns how long {@link #apply} has been stalled waiting for a flush or compaction, in milliseconds; -1 if it is
      * not stalled.
      */

@@ -139,7 +139,8 @@ public final class ShardLedger {
 
     /**
      * Returns a warning if an earlier release can no longer open this ledger, because its feature version was raised or
-     * a segment was compressed since it was opened. The warning is returned only once.
+     * a segment was compressed since it was opened, or must now rebuild the index. Each warning is returned only once.
+     * This may be called after the database is closed, which can convert the index.
      */
     public Optional<String> takeDowngradeWarning() {
         return state.downgradeWarning().take();

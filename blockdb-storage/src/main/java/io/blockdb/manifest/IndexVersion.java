@@ -50,6 +50,7 @@ public final class IndexVersion {
     private final long nextFileNumber;
     private final long erasuresDoneThrough;
     private final @Nullable ExpiryIndex expiries;
+    private final boolean allowsCodedSstables;
 
     /**
      * Creates a version with these files, which may be given in any order.
@@ -63,7 +64,9 @@ public final class IndexVersion {
             @Nullable LedgerPoint reached,
             long nextFileNumber,
             long erasuresDoneThrough,
-            @Nullable ExpiryIndex expiries) {
+            @Nullable ExpiryIndex expiries,
+            boolean allowsCodedSstables) {
+        this.allowsCodedSstables = allowsCodedSstables;
         this.expiries = expiries;
         this.number = number;
         this.ledgerId = ledgerId;
@@ -133,7 +136,7 @@ public final class IndexVersion {
      * and numbers its files from 1.
      */
     public static IndexVersion empty() {
-        return new IndexVersion(0, List.of(), null, null, 1, 0, null);
+        return new IndexVersion(0, List.of(), null, null, 1, 0, null, false);
     }
 
     // ---- Content
@@ -184,6 +187,14 @@ public final class IndexVersion {
      */
     public @Nullable ExpiryIndex expiries() {
         return totalBytes == 0 ? new ExpiryIndex() : expiries;
+    }
+
+    /**
+     * Returns whether the index may have SSTables of version 2, with coded values. Its manifest then has version 3,
+     * which makes BlockDB 0.6 and older releases rebuild the index.
+     */
+    public boolean allowsCodedSstables() {
+        return allowsCodedSstables;
     }
 
     /** Sum of the file sizes of a level, in bytes. */
@@ -252,7 +263,7 @@ public final class IndexVersion {
      * that an SSTable without a manifest always means that the manifest was lost.
      */
     public static IndexVersion begun() {
-        return new IndexVersion(1, List.of(), null, null, 1, 0, null);
+        return new IndexVersion(1, List.of(), null, null, 1, 0, null, false);
     }
 
     /**
@@ -280,7 +291,14 @@ public final class IndexVersion {
         List<SstableInfo> files = files();
         files.addAll(added);
         return new IndexVersion(
-                number + 1, files, ledger, newReached, nextNumberAfter(added), erasuresDoneThrough, null);
+                number + 1,
+                files,
+                ledger,
+                newReached,
+                nextNumberAfter(added),
+                erasuresDoneThrough,
+                null,
+                allowsCodedSstables);
     }
 
     /**
@@ -301,7 +319,14 @@ public final class IndexVersion {
         }
         files.addAll(added);
         return new IndexVersion(
-                number + 1, files, ledgerId, reached, nextNumberAfter(added), erasuresDoneThrough, expiries);
+                number + 1,
+                files,
+                ledgerId,
+                reached,
+                nextNumberAfter(added),
+                erasuresDoneThrough,
+                expiries,
+                allowsCodedSstables);
     }
 
     /**
@@ -318,7 +343,14 @@ public final class IndexVersion {
         assert left.stream().allMatch(rest -> rest.level() == file.level()) : file + " becomes " + left;
         files.addAll(left);
         return new IndexVersion(
-                number + 1, files, ledgerId, reached, nextNumberAfter(left), erasuresDoneThrough, expiries);
+                number + 1,
+                files,
+                ledgerId,
+                reached,
+                nextNumberAfter(left),
+                erasuresDoneThrough,
+                expiries,
+                allowsCodedSstables);
     }
 
     /**
@@ -326,7 +358,15 @@ public final class IndexVersion {
      * far the ledger was synced. The next open sees that entries are missing, and rebuilds the index.
      */
     public IndexVersion givenUp() {
-        return new IndexVersion(number + 1, List.of(), ledgerId, reached, nextFileNumber, erasuresDoneThrough, null);
+        return new IndexVersion(
+                number + 1,
+                List.of(),
+                ledgerId,
+                reached,
+                nextFileNumber,
+                erasuresDoneThrough,
+                null,
+                allowsCodedSstables);
     }
 
     /**
@@ -343,7 +383,14 @@ public final class IndexVersion {
                     + erasuresDoneThrough + ", cannot record those of ledger " + ledger + " through " + through);
         }
         return new IndexVersion(
-                number + 1, files(), ledger, reached == null ? begin : reached, nextFileNumber, through, expiries);
+                number + 1,
+                files(),
+                ledger,
+                reached == null ? begin : reached,
+                nextFileNumber,
+                through,
+                expiries,
+                allowsCodedSstables);
     }
 
     /**
@@ -351,12 +398,21 @@ public final class IndexVersion {
      * may still contain erased values.
      */
     public IndexVersion withoutErasures() {
-        return new IndexVersion(number, files(), ledgerId, reached, nextFileNumber, 0, expiries);
+        return new IndexVersion(number, files(), ledgerId, reached, nextFileNumber, 0, expiries, allowsCodedSstables);
     }
 
     /** Returns the next version, with an expiry index that covers all its SSTables. */
     public IndexVersion withExpiries(ExpiryIndex all) {
-        return new IndexVersion(number + 1, files(), ledgerId, reached, nextFileNumber, erasuresDoneThrough, all);
+        return new IndexVersion(
+                number + 1, files(), ledgerId, reached, nextFileNumber, erasuresDoneThrough, all, allowsCodedSstables);
+    }
+
+    /** Returns the next version, which {@link #allowsCodedSstables}, or this one if it already does. */
+    public IndexVersion allowingCodedSstables() {
+        return allowsCodedSstables
+                ? this
+                : new IndexVersion(
+                        number + 1, files(), ledgerId, reached, nextFileNumber, erasuresDoneThrough, expiries, true);
     }
 
     private static long entries(Collection<SstableInfo> files) {

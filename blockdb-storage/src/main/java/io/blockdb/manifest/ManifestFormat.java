@@ -53,6 +53,9 @@ import java.util.zip.CRC32C;
  * tables; for each table the length of its name, the name, the dropped bits and the number of buckets; for each bucket
  * its time, its first sequence and its length. A manifest without them is written as version 1.
  *
+ * <p>Version 3 marks an index that may have SSTables of version 2 ({@link IndexVersion#allowsCodedSstables}). After the
+ * SSTables it has 4 bytes: 1 if the expiries follow, and 0 if they do not.
+ *
  * <p>Torn writes: they cannot occur, because a new manifest is written to a temporary file and synced before it
  * replaces the old one.
  *
@@ -71,8 +74,10 @@ final class ManifestFormat {
      */
     private static final long MAGIC = 0x4244_424d_414e_0d0aL;
 
-    private static final int VERSION = 2;
     private static final int OLDEST_VERSION = 1;
+    private static final int EXPIRIES_VERSION = 2;
+    private static final int CODED_VERSION = 3;
+    private static final int VERSION = CODED_VERSION;
 
     private static final int HEADER_LENGTH = 24;
     private static final int HEADER_CRC_OFFSET = 20;
@@ -85,7 +90,8 @@ final class ManifestFormat {
     static ByteWriter encode(IndexVersion version) {
         ByteWriter out = new ByteWriter(4096);
         ExpiryIndex expiries = version.totalBytes() == 0 ? null : version.expiries();
-        int format = expiries == null ? OLDEST_VERSION : VERSION;
+        int uncodedFormat = expiries == null ? OLDEST_VERSION : EXPIRIES_VERSION;
+        int format = version.allowsCodedSstables() ? CODED_VERSION : uncodedFormat;
         out.i64(MAGIC).i32(format).i64(version.number());
         out.i32(headerChecksum(format, version.number()));
         out.i64(version.nextFileNumber()).i64(version.erasuresDoneThrough());
@@ -103,6 +109,9 @@ final class ManifestFormat {
             out.i64(file.smallestSequence()).i64(file.largestSequence());
             out.i32(file.smallestKey().length).bytes(file.smallestKey());
             out.i32(file.largestKey().length).bytes(file.largestKey());
+        }
+        if (format == CODED_VERSION) {
+            out.i32(expiries == null ? 0 : 1);
         }
         if (expiries != null) {
             expiries.encode(out);
@@ -195,7 +204,7 @@ final class ManifestFormat {
             throws CorruptionException {
         long nextFileNumber = in.i64();
         long erasuresDoneThrough = in.i64();
-        boolean known = decodeFlag(in);
+        boolean known = decodeFlag(in, "the point reached");
         LedgerId ledgerId = known ? LedgerId.of(in.bytes(LedgerId.LENGTH)) : null;
         LedgerPoint reached = known ? LedgerPoint.decode(in) : null;
         int count = in.length32("number of SSTables");
@@ -204,9 +213,12 @@ final class ManifestFormat {
             for (int i = 0; i < count; i++) {
                 files.add(decodeFile(in));
             }
-            ExpiryIndex expiries = format == OLDEST_VERSION ? null : ExpiryIndex.decode(in);
+            boolean coded = format == CODED_VERSION;
+            boolean hasExpiries = coded ? decodeFlag(in, "the expiries") : format == EXPIRIES_VERSION;
+            ExpiryIndex expiries = hasExpiries ? ExpiryIndex.decode(in) : null;
             in.expectEnd(expiries == null ? "the list of SSTables" : "the expiries");
-            return new IndexVersion(number, files, ledgerId, reached, nextFileNumber, erasuresDoneThrough, expiries);
+            return new IndexVersion(
+                    number, files, ledgerId, reached, nextFileNumber, erasuresDoneThrough, expiries, coded);
         } catch (IllegalArgumentException e) {
             // The checksum is correct, so the file was written like this, but its content is invalid.
             throw new CorruptionException(
@@ -214,10 +226,10 @@ final class ManifestFormat {
         }
     }
 
-    private static boolean decodeFlag(ByteReader in) throws CorruptionException {
+    private static boolean decodeFlag(ByteReader in, String what) throws CorruptionException {
         int known = in.i32();
         if (known != 0 && known != 1) {
-            throw in.corrupt(4, "expected 0 or 1 for the point reached, found " + known);
+            throw in.corrupt(4, "expected 0 or 1 for " + what + ", found " + known);
         }
         return known == 1;
     }

@@ -17,6 +17,7 @@ final class PageBuilder {
     private int entriesSinceRestart;
     private int entries;
     private int firstKeyLength;
+    private int prefixLength;
 
     private byte[] lastKey = new byte[64];
     private int lastKeyLength;
@@ -53,6 +54,7 @@ final class PageBuilder {
         if (entries == 0) {
             firstKeyLength = keyLength;
         }
+        prefixLength = entries == 0 ? keyLength : Math.min(prefixLength, shared);
         raw.varint(common).varint(keyLength - common).varint(valueLength).varint(sequence);
         raw.bytes(key, keyAt + common, keyLength - common).bytes(value, valueAt, valueLength);
         entries++;
@@ -75,6 +77,11 @@ final class PageBuilder {
 
     int entries() {
         return entries;
+    }
+
+    /** Returns the length of the prefix that all keys of the page share. The page must not be empty. */
+    int prefixLength() {
+        return prefixLength;
     }
 
     /**

@@ -1,6 +1,9 @@
 package io.blockdb.sstable;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.codec.Dictionary;
+import io.blockdb.memory.Cache;
+import io.blockdb.memory.CachePool;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The pages are sharded into segments by hash. Each segment has its own lock, hand and share of the capacity.
  * Lookups never take that lock. A page larger than a segment's share is not cached.
+ *
+ * <p>The decoders of the files' dictionaries are cached beside the pages, but in the {@link CachePool}, so that they
+ * stay in memory even if no pages do.
  *
  * <p>Threading: thread-safe.
  */
@@ -50,6 +56,8 @@ public final class PageCache {
     private final AtomicLong databases;
     /** This database's id among those that share the cache, shifted left by {@link #FILE_NUMBER_BITS}. */
     private final long database;
+
+    private final Cache<DictionaryId, Dictionary> dictionaries = new Cache<>(CachePool.PROCESS, Long.MAX_VALUE);
 
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
@@ -104,6 +112,11 @@ public final class PageCache {
      */
     long numberOf(long fileNumber) {
         return database | fileNumber;
+    }
+
+    /** Returns the cache of this database's dictionaries. */
+    Cache<DictionaryId, Dictionary> dictionaries() {
+        return dictionaries;
     }
 
     /** The page at an offset of a file, or null if it is not cached. */
@@ -188,11 +201,12 @@ public final class PageCache {
     }
 
     /**
-     * Evicts all pages of this database, and returns the cache's share to the {@link PageCacheBudget} if it came from
-     * there.
+     * Evicts all pages and dictionaries of this database, and returns the cache's share to the {@link PageCacheBudget}
+     * if it came from there.
      */
     void close() {
         clear();
+        dictionaries.close();
         onClose.accept(this);
     }
 

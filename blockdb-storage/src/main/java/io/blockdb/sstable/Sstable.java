@@ -12,6 +12,7 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.codec.Dictionary;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.MapPolicy;
 import io.blockdb.io.MappedFile;
@@ -20,6 +21,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +73,11 @@ public final class Sstable implements Closeable {
         this.name = SstableFormat.displayName(path);
         this.metadata = SstableMetadata.read(map::get, name, fileNumber, map.size());
         this.frames = new SstableFrameReader(
-                map::get, name, fileNumber, metadata.properties().offset());
+                map::get,
+                name,
+                metadata.version(),
+                fileNumber,
+                metadata.properties().offset());
         this.root =
                 page(kind(metadata.height()), metadata.root(), frames.read(kind(metadata.height()), metadata.root()));
         this.filter = new SstablePage[BloomFilter.chunks(metadata.filterBlocks())];
@@ -104,7 +110,7 @@ public final class Sstable implements Closeable {
         MappedFile map = MappedFile.open(fileSystem, path, maps);
         boolean opened = false;
         try {
-            Sstable table = read(path, fileNumber, map, cache);
+            Sstable table = readMapped(map, () -> new Sstable(path, fileNumber, map, cache));
             opened = true;
             return table;
         } finally {
@@ -114,10 +120,16 @@ public final class Sstable implements Closeable {
         }
     }
 
-    private static Sstable read(Path path, long fileNumber, MappedFile map, PageCache cache) throws IOException {
+    @FunctionalInterface
+    private interface MappedRead<T> {
+        T run() throws IOException;
+    }
+
+    /** Runs a read of checksummed bytes, and reports a fault in mapped memory as {@link #load} does. */
+    private static <T> T readMapped(MappedFile map, MappedRead<T> read) throws IOException {
         try {
             try {
-                return new Sstable(path, fileNumber, map, cache);
+                return read.run();
             } catch (CorruptionException e) {
                 enterRuntime();
                 throw e;
@@ -177,21 +189,44 @@ public final class Sstable implements Closeable {
             return getUncached(separators.child(), height - 1, indexKey, sequence);
         }
         IndexHit hit = find(page, indexKey, sequence);
-        if (hit == null) {
-            return null;
+        if (hit == null || hit.array() != page.bytes()) {
+            return hit; // A decoded value already has its own array.
         }
         byte[] value = Arrays.copyOfRange(hit.array(), hit.offset(), hit.offset() + hit.length());
         return new IndexHit(hit.sequence(), value, 0, value.length);
     }
 
-    private @Nullable IndexHit find(SstablePage page, byte[] indexKey, long sequence) throws CorruptionException {
+    private @Nullable IndexHit find(SstablePage page, byte[] indexKey, long sequence) throws IOException {
         SstablePageCursor cursor = new SstablePageCursor(false);
         cursor.reset(page);
         if (!cursor.seek(indexKey, indexKey.length, sequence) || !cursor.isExact()) {
             countPasses(0);
             return null;
         }
-        return new IndexHit(cursor.sequence(), cursor.bytes(), cursor.valueAt(), cursor.valueLength());
+        if (!SstableValueReader.isMarked(metadata, cursor.bytes(), cursor.valueAt(), cursor.valueLength())) {
+            return new IndexHit(cursor.sequence(), cursor.bytes(), cursor.valueAt(), cursor.valueLength());
+        }
+        SstableValueReader value = newValueReader();
+        value.read(page.offset, cursor.bytes(), cursor.valueAt(), cursor.valueLength());
+        return new IndexHit(cursor.sequence(), value.array(), value.offset(), value.length());
+    }
+
+    SstableValueReader newValueReader() {
+        return new SstableValueReader(name, metadata, this::dictionary);
+    }
+
+    List<DictionaryRef> dictionaries() {
+        return metadata.dictionaries();
+    }
+
+    /** Returns one of the file's {@link #dictionaries}, and reads it unless this or another file has cached it. */
+    Dictionary dictionary(DictionaryRef ref) throws IOException {
+        Dictionary dictionary = cache.dictionaries().get(ref.id());
+        if (dictionary == null) {
+            dictionary = readMapped(map, () -> frames.readDictionary(ref));
+            cache.dictionaries().put(ref.id(), dictionary, dictionary.memoryBytes());
+        }
+        return dictionary;
     }
 
     /**
@@ -292,12 +327,20 @@ public final class Sstable implements Closeable {
      * add pages to the page cache, where they would evict pages that are read more often.
      */
     public EntryCursor cursor() {
-        return new SstableCursor(this, null);
+        return new SstableCursor(this, null, true);
+    }
+
+    /**
+     * Creates a cursor like {@link #cursor()} that does not decode values. Only {@link SstableWriter#copy} may read
+     * them.
+     */
+    public EntryCursor cursorForCopying() {
+        return new SstableCursor(this, null, false);
     }
 
     /** Creates a cursor over the entries of one table, with the user's keys, without the table's name. */
     public EntryCursor cursor(TableName table) {
-        return new SstableCursor(this, table);
+        return new SstableCursor(this, table, true);
     }
 
     /**

@@ -47,6 +47,14 @@ final class SstableCursor implements EntryCursor {
     private final SstablePageCursor leaf = new SstablePageCursor(true);
     private boolean valid;
 
+    private final SstableValueReader values;
+
+    /**
+     * Whether each move reads the value, because the accessors cannot report corruption. Otherwise they are valid only
+     * after {@link #readValue}.
+     */
+    private final boolean readsValues;
+
     /**
      * The key that the cursor was at before it last moved backwards or to another page, kept for checking the order.
      * Only {@link #markLength} bytes are valid.
@@ -68,7 +76,9 @@ final class SstableCursor implements EntryCursor {
      */
     private final @Nullable PageBuffer buffer;
 
-    SstableCursor(Sstable table, @Nullable TableName onlyTable) {
+    SstableCursor(Sstable table, @Nullable TableName onlyTable, boolean readsValues) {
+        this.values = table.newValueReader();
+        this.readsValues = readsValues;
         this.table = table;
         this.onlyTable = onlyTable;
         this.buffer = onlyTable == null ? new PageBuffer() : null;
@@ -128,8 +138,7 @@ final class SstableCursor implements EntryCursor {
             return settle(nextInAnotherPage());
         }
         visited++;
-        valid = true;
-        return leaf.shared() >= prefixLength || settle(true);
+        return leaf.shared() >= prefixLength ? arrive() : settle(true);
     }
 
     /**
@@ -224,9 +233,38 @@ final class SstableCursor implements EntryCursor {
         return onlyTable == null ? key : onlyTable.indexKey(key);
     }
 
-    private boolean settle(boolean atEntry) {
-        valid = atEntry && (onlyTable == null || onlyTable.isPrefixOf(leaf.key(), 0, leaf.keyLength()));
-        return valid;
+    /** Ends a move of an invalidated cursor. Returns whether it has found an entry that this cursor covers. */
+    private boolean settle(boolean atEntry) throws IOException {
+        return atEntry && (onlyTable == null || onlyTable.isPrefixOf(leaf.key(), 0, leaf.keyLength())) && arrive();
+    }
+
+    /** Makes the entry of {@link #leaf} the current one, and returns true. */
+    private boolean arrive() throws IOException {
+        if (readsValues) {
+            readValue();
+        }
+        valid = true;
+        return true;
+    }
+
+    /** Decodes the current value if necessary, and points {@link #valueArray} and the other accessors at it. */
+    void readValue() throws IOException {
+        values.read(leaf.page().offset, leaf.bytes(), leaf.valueAt(), leaf.valueLength());
+    }
+
+    /** Returns the dictionary with which the current value is coded, or null if it is plain. */
+    @Nullable
+    DictionaryRef codedWith() throws CorruptionException {
+        return values.codedWith(leaf.page().offset, leaf.bytes(), leaf.valueAt(), leaf.valueLength());
+    }
+
+    /** Returns the current entry as its page stores it. The caller must not move the result. */
+    SstablePageCursor storedEntry() {
+        return leaf;
+    }
+
+    Sstable file() {
+        return table;
     }
 
     private boolean find(byte[] indexKey, long sequence) throws IOException {
@@ -360,17 +398,17 @@ final class SstableCursor implements EntryCursor {
 
     @Override
     public byte[] valueArray() {
-        return leaf.bytes();
+        return values.array();
     }
 
     @Override
     public int valueOffset() {
-        return leaf.valueAt();
+        return values.offset();
     }
 
     @Override
     public int valueLength() {
-        return leaf.valueLength();
+        return values.length();
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.zip.CRC32C;
  *   header                        24 bytes
  *   frames of data and index pages, every index page right after the last page that it points to
  *   frames of filter chunks       all of the same length, but the last
+ *   frames of dictionaries        only in version 2
  *   frame of properties
  *   footer                        40 bytes
  * </pre>
@@ -64,7 +65,17 @@ import java.util.zip.CRC32C;
  * within 512 bits has only 2^17 patterns.
  *
  * <p>Properties (kind 4): see {@link SstableMetadata}. Pages may be LZ4 blocks (compression 1) if that saves an eighth.
- * Filter chunks and properties are not compressed (compression 0).
+ * The other frames are not compressed (compression 0).
+ *
+ * <p>Version 2 adds the two compressions that {@link io.blockdb.codec} specifies. A data page may have packed
+ * hexadecimal keys (compression 2). A file has up to {@value #MAX_DICTIONARIES} dictionaries (kind 5), numbered from 0,
+ * and the first byte of a value in a data page says how it is stored:
+ *
+ * <pre>
+ *   none, or 00 to 7f   the index value itself
+ *   80 + n              followed by the index value, coded with dictionary n
+ *   ff                  followed by the index value itself
+ * </pre>
  *
  * <p>Footer, found from the end of the file:
  *
@@ -82,7 +93,8 @@ import java.util.zip.CRC32C;
  * <p>Torn writes: a file is used only if the manifest lists it, which happens after the whole file was synced. A file
  * without a footer is corrupt and is never repaired.
  *
- * <p>A reader rejects unknown kinds, compressions and versions. The only version is 1.
+ * <p>A reader rejects unknown kinds, compressions and versions. The primary index writes version 2, and secondary
+ * indexes write version 1.
  */
 public final class SstableFormat {
     /**
@@ -95,8 +107,11 @@ public final class SstableFormat {
      */
     static final long END_MAGIC = 0x5453_5342_4442_0a0dL;
 
-    static final int VERSION = 1;
     static final int OLDEST_VERSION = 1;
+    /** The first version with coded values and packed keys. */
+    static final int CODED_VERSION = 2;
+
+    static final int VERSION = CODED_VERSION;
 
     static final int HEADER_LENGTH = 24;
     static final int FOOTER_LENGTH = 40;
@@ -112,11 +127,20 @@ public final class SstableFormat {
     static final int KIND_INDEX = 2;
     static final int KIND_FILTER = 3;
     static final int KIND_PROPERTIES = 4;
+    static final int KIND_DICTIONARY = 5;
 
     /** The compression code of an uncompressed frame. These codes are stored on disk, and must never be renumbered. */
     static final int COMPRESSION_NONE = 0;
 
     static final int COMPRESSION_LZ4 = 1;
+    static final int COMPRESSION_HEX_KEYS = 2;
+
+    /** The first byte of a value that is coded with dictionary 0. */
+    static final int VALUE_CODED = 0x80;
+    /** The byte before a plain value that would otherwise be taken for a coded one. */
+    static final int VALUE_ESCAPED = 0xff;
+
+    static final int MAX_DICTIONARIES = 64;
 
     static final int FILTER_BLOCK_LENGTH = 64;
     static final int FILTER_BLOCKS_PER_CHUNK = 64;

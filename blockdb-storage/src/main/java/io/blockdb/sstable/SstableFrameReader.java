@@ -1,16 +1,21 @@
 package io.blockdb.sstable;
 
+import static io.blockdb.sstable.SstableFormat.CODED_VERSION;
+import static io.blockdb.sstable.SstableFormat.COMPRESSION_HEX_KEYS;
 import static io.blockdb.sstable.SstableFormat.COMPRESSION_LZ4;
 import static io.blockdb.sstable.SstableFormat.COMPRESSION_NONE;
 import static io.blockdb.sstable.SstableFormat.FRAME_HEAD_LENGTH;
 import static io.blockdb.sstable.SstableFormat.HEADER_LENGTH;
 import static io.blockdb.sstable.SstableFormat.KIND_DATA;
+import static io.blockdb.sstable.SstableFormat.KIND_DICTIONARY;
 import static io.blockdb.sstable.SstableFormat.KIND_INDEX;
 import static io.blockdb.sstable.SstableFormat.MAX_RAW_LENGTH;
 import static io.blockdb.sstable.SstableFormat.STORED_LENGTH_AT;
 
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.codec.Dictionary;
+import io.blockdb.codec.HexKeys;
 import java.io.IOException;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
@@ -35,19 +40,21 @@ final class SstableFrameReader {
 
     /**
      * The highest compression ratio of LZ4, which needs one byte for every 255 bytes of a match. It bounds the
-     * uncompressed length that a frame may claim.
+     * uncompressed length that a frame may claim. Packed keys have a lower ratio.
      */
     private static final int LZ4_RATIO_MAX = 255;
 
     private final ByteSource source;
     private final String file;
+    private final int version;
     private final long fileNumber;
     /** The file offset at or before which every frame must end. */
     private final long end;
 
-    SstableFrameReader(ByteSource source, String file, long fileNumber, long end) {
+    SstableFrameReader(ByteSource source, String file, int version, long fileNumber, long end) {
         this.source = source;
         this.file = file;
+        this.version = version;
         this.fileNumber = fileNumber;
         this.end = end;
     }
@@ -106,8 +113,28 @@ final class SstableFrameReader {
                 yield raw;
             }
             case COMPRESSION_LZ4 -> decompress(frame, bytes, rawLength, buffer);
+            case COMPRESSION_HEX_KEYS -> {
+                if (kind != KIND_DATA || version < CODED_VERSION) {
+                    throw corrupt(frame, "packed keys in a frame of kind " + kind + " and version " + version);
+                }
+                yield unpack(frame, bytes, rawLength, buffer);
+            }
             default -> throw corrupt(frame, "unknown compression " + compression);
         };
+    }
+
+    /** Reads a dictionary, and checks that it is the one that the properties name. */
+    Dictionary readDictionary(DictionaryRef ref) throws IOException {
+        DictionaryId id = ref.id();
+        byte[] bytes = read(KIND_DICTIONARY, ref.frame());
+        if (!id.equals(DictionaryId.of(id.table(), bytes, id.permille()))) {
+            throw corrupt(ref.frame(), "the dictionary does not have the digest in the file's properties");
+        }
+        try {
+            return Dictionary.parse(bytes);
+        } catch (CorruptionException e) {
+            throw corrupt(ref.frame(), e.reason());
+        }
     }
 
     private void confirmLength(FrameRef frame) throws IOException {
@@ -124,13 +151,30 @@ final class SstableFrameReader {
         return buffer == null ? new byte[rawLength] : buffer.raw(rawLength);
     }
 
-    private byte[] decompress(FrameRef frame, byte[] bytes, int rawLength, @Nullable PageBuffer buffer)
+    /** Returns an array for the content of a compressed frame, after checking the length that its head claims. */
+    private byte[] allocateChecked(FrameRef frame, int rawLength, @Nullable PageBuffer buffer)
             throws CorruptionException {
         long limit = Math.min(MAX_RAW_LENGTH, (long) LZ4_RATIO_MAX * frame.length());
         if (rawLength < 0 || rawLength > limit) {
             throw corrupt(frame, "raw length " + rawLength + " is over the limit of " + limit);
         }
-        byte[] raw = allocate(rawLength, buffer);
+        return allocate(rawLength, buffer);
+    }
+
+    private byte[] unpack(FrameRef frame, byte[] bytes, int rawLength, @Nullable PageBuffer buffer)
+            throws CorruptionException {
+        byte[] raw = allocateChecked(frame, rawLength, buffer);
+        try {
+            HexKeys.unpack(bytes, FRAME_HEAD_LENGTH, frame.length(), raw, rawLength);
+            return raw;
+        } catch (CorruptionException e) {
+            throw corrupt(frame, e.reason());
+        }
+    }
+
+    private byte[] decompress(FrameRef frame, byte[] bytes, int rawLength, @Nullable PageBuffer buffer)
+            throws CorruptionException {
+        byte[] raw = allocateChecked(frame, rawLength, buffer);
         try {
             int length =
                     LZ4.decompress(bytes, FRAME_HEAD_LENGTH, frame.length() - FRAME_HEAD_LENGTH, raw, 0, rawLength);

@@ -1,8 +1,10 @@
 package io.blockdb.sstable;
 
+import static io.blockdb.sstable.SstableFormat.COMPRESSION_HEX_KEYS;
 import static io.blockdb.sstable.SstableFormat.COMPRESSION_LZ4;
 import static io.blockdb.sstable.SstableFormat.COMPRESSION_NONE;
 import static io.blockdb.sstable.SstableFormat.FRAME_HEAD_LENGTH;
+import static io.blockdb.sstable.SstableFormat.KIND_DATA;
 
 import io.blockdb.base.ByteWriter;
 import io.blockdb.io.WritableFile;
@@ -27,6 +29,7 @@ final class SstableFrameWriter {
     private long written;
 
     private byte[] compressed = new byte[0];
+    private boolean lastPagePacked;
 
     SstableFrameWriter(WritableFile file, long fileNumber) {
         this.file = file;
@@ -46,22 +49,59 @@ final class SstableFrameWriter {
 
     /** Appends a frame with the content {@code raw[0, length)}. */
     FrameRef appendFrame(int kind, byte[] raw, int length, boolean compress) throws IOException {
-        long offset = offset();
-        byte[] stored = raw;
-        int storedLength = length;
-        int compression = COMPRESSION_NONE;
-        if (compress) {
-            int bound = LZ4.maxCompressedLength(length);
-            if (compressed.length < bound) {
-                compressed = new byte[bound];
-            }
-            int shrunk = LZ4.compress(raw, 0, length, compressed, 0, bound);
-            if (shrunk <= length - (length >> 3)) {
-                stored = compressed;
-                storedLength = shrunk;
-                compression = COMPRESSION_LZ4;
-            }
+        return appendShorter(kind, raw, length, compress ? compress(raw, length) : length);
+    }
+
+    /**
+     * Appends a data page with LZ4 or with packed hexadecimal keys, whichever is shorter, or without compression if
+     * neither saves an eighth.
+     *
+     * @param prefixLength the length of the prefix that all keys of the page share
+     */
+    FrameRef appendDataPage(byte[] raw, int length, int prefixLength, SstableCoder coder) throws IOException {
+        int lz4Length = compress(raw, length);
+        int packedLength = coder.pack(raw, length, prefixLength, Math.min(lz4Length - 1, lengthMax(length)));
+        lastPagePacked = packedLength >= 0;
+        return lastPagePacked
+                ? appendStored(KIND_DATA, COMPRESSION_HEX_KEYS, length, coder.packed(), packedLength)
+                : appendShorter(KIND_DATA, raw, length, lz4Length);
+    }
+
+    /** Returns whether the last call of {@link #appendDataPage} has packed the keys. */
+    boolean isLastPagePacked() {
+        return lastPagePacked;
+    }
+
+    /** Returns the number of bytes that a frame would store for this content, with LZ4 if that saves an eighth. */
+    static int storedLength(byte[] raw, int offset, int length) {
+        int lz4Length = LZ4.compress(raw, offset, length).length;
+        return lz4Length <= lengthMax(length) ? lz4Length : length;
+    }
+
+    /** Returns the greatest compressed length that is worth decompressing. */
+    private static int lengthMax(int rawLength) {
+        return rawLength - (rawLength >> 3);
+    }
+
+    /** Compresses {@code raw[0, length)} with LZ4 to {@link #compressed}, and returns the length of the result. */
+    private int compress(byte[] raw, int length) {
+        int bound = LZ4.maxCompressedLength(length);
+        if (compressed.length < bound) {
+            compressed = new byte[bound];
         }
+        return LZ4.compress(raw, 0, length, compressed, 0, bound);
+    }
+
+    /** Appends {@code lz4Length} bytes of {@link #compressed} if that saves an eighth, or else the raw bytes. */
+    private FrameRef appendShorter(int kind, byte[] raw, int length, int lz4Length) throws IOException {
+        return lz4Length < length && lz4Length <= lengthMax(length)
+                ? appendStored(kind, COMPRESSION_LZ4, length, compressed, lz4Length)
+                : appendStored(kind, COMPRESSION_NONE, length, raw, length);
+    }
+
+    private FrameRef appendStored(int kind, int compression, int length, byte[] stored, int storedLength)
+            throws IOException {
+        long offset = offset();
         int head = pending.size();
         pending.u8(kind).u8(compression).i32(length).i32(storedLength);
         pending.i32(SstableFormat.frameChecksum(fileNumber, offset, pending.array(), head, stored, 0, storedLength));

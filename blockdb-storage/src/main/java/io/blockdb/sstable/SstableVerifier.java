@@ -12,18 +12,23 @@ import static io.blockdb.sstable.SstableFormat.MAX_VALUE_LENGTH;
 
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.codec.Dictionary;
 import io.blockdb.io.UncachedFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a whole SSTable with positional reads, and checks its structure as well as its checksums. It traverses the page
  * tree in post-order, children before their parent. That is the order in which the pages were written, so each frame
- * must begin where the previous one ended.
+ * must begin where the previous one ended. The sink receives decoded values, for which the dictionaries are read from
+ * the file and not from a cache.
  *
  * <p>Threading: not thread-safe. An instance verifies one file.
  */
@@ -33,6 +38,7 @@ final class SstableVerifier {
     private final SstableFrameReader frames;
     private final byte[][] filter;
     private final SstableSink sink;
+    private final SstableValueReader values;
 
     /** The file offset at which the next page must begin. */
     private long expectedOffset = HEADER_LENGTH;
@@ -69,8 +75,17 @@ final class SstableVerifier {
         this.sink = sink;
         this.metadata = SstableMetadata.read(source, file, fileNumber, size);
         this.frames = new SstableFrameReader(
-                source, file, fileNumber, metadata.properties().offset());
+                source,
+                file,
+                metadata.version(),
+                fileNumber,
+                metadata.properties().offset());
         this.filter = readFilter();
+        Map<DictionaryRef, Dictionary> dictionaries = new HashMap<>();
+        for (DictionaryRef ref : metadata.dictionaries()) {
+            dictionaries.put(ref, frames.readDictionary(ref));
+        }
+        this.values = new SstableValueReader(file, metadata, ref -> Objects.requireNonNull(dictionaries.get(ref)));
     }
 
     static SstableSummary verify(UncachedFile file, Path path, long fileNumber, SstableSink sink) throws IOException {
@@ -124,7 +139,8 @@ final class SstableVerifier {
         for (Entry entry : found) {
             if (height == 0) {
                 verifyEntry(page, entry);
-                sink.entry(page.offset(), entry.key, entry.sequence, raw, entry.valueOffset, entry.valueLength);
+                values.read(page.offset(), raw, entry.valueOffset, entry.valueLength);
+                sink.entry(page.offset(), entry.key, entry.sequence, values.array(), values.offset(), values.length());
             } else {
                 verifyChild(page, height, entry);
             }

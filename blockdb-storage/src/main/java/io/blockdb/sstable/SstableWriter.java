@@ -31,8 +31,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>The separator is added to the lowest index page. When an index page is full, its own separator is added to the
  *       level above.
  *   <li>{@link #finish} ends the open pages from the lowest level up. The single page at the top is the root. It then
- *       writes the Bloom filter, the properties and the footer, and syncs the file ({@link IncrementalSyncFile}).
+ *       writes the Bloom filter, any dictionaries, the properties and the footer, and syncs the file
+ *       ({@link IncrementalSyncFile}).
  * </ol>
+ *
+ * <p>With a {@link SstableCoder} it writes version 2, in which small values are coded and hexadecimal keys packed.
  *
  * <p>If the writer was not finished, {@link #close} deletes the file. After an {@link IOException} only {@link #close}
  * may be called.
@@ -46,12 +49,26 @@ public final class SstableWriter implements Closeable {
      */
     private static final int LEAST_CHILDREN = 4;
 
+    /**
+     * The target size of data pages with coded values or packed keys, if the options allow more. Longer ones would not
+     * compress better, and a get that misses the page cache unpacks all entries of its page.
+     */
+    private static final int DENSE_PAGE_SIZE = 4096;
+
     private final FileSystem fileSystem;
     private final Path path;
     private final long fileNumber;
     private final SstableOptions options;
     private final WritableFile file;
     private final SstableFrameWriter frames;
+
+    /** The coder of a file of version 2; null for version 1. */
+    private final @Nullable SstableCoder coder;
+
+    private final SstableValueWriter values = new SstableValueWriter();
+
+    /** The target size of the open data page in bytes. */
+    private int dataPageSize;
 
     private final PageBuilder data;
     /**
@@ -76,11 +93,23 @@ public final class SstableWriter implements Closeable {
     private boolean closed;
 
     /**
-     * Creates the file, which must not exist.
+     * Creates a file of version 1, which must not exist.
      *
      * @param fileNumber at least 1, never used before in this database
      */
     public SstableWriter(FileSystem fileSystem, Path path, long fileNumber, SstableOptions options) throws IOException {
+        this(fileSystem, path, fileNumber, options, null);
+    }
+
+    /**
+     * Creates the file, which must not exist.
+     *
+     * @param fileNumber at least 1, never used before in this database
+     * @param coder the coder of the flush or compaction, for version 2; null for version 1
+     */
+    public SstableWriter(
+            FileSystem fileSystem, Path path, long fileNumber, SstableOptions options, @Nullable SstableCoder coder)
+            throws IOException {
         if (fileNumber < 1) {
             throw new IllegalArgumentException("file number must be at least 1, but is " + fileNumber);
         }
@@ -88,6 +117,8 @@ public final class SstableWriter implements Closeable {
         this.path = path;
         this.fileNumber = fileNumber;
         this.options = options;
+        this.coder = coder;
+        this.dataPageSize = options.pageSize();
         this.data = new PageBuilder(options.pageSize(), options.restartInterval());
         this.file = new IncrementalSyncFile(fileSystem.create(path));
         this.frames = new SstableFrameWriter(file, fileNumber);
@@ -103,18 +134,60 @@ public final class SstableWriter implements Closeable {
             byte[] key, int keyOffset, int keyLength, long sequence, byte[] value, int valueOffset, int valueLength)
             throws IOException {
         requireOpen();
+        ByteWriter stored = coder == null
+                ? null
+                : store(coder, key, keyOffset, keyLength, sequence, value, valueOffset, valueLength);
+        if (stored == null) {
+            addStored(key, keyOffset, keyLength, sequence, value, valueOffset, valueLength);
+        } else {
+            addStored(key, keyOffset, keyLength, sequence, stored.array(), 0, stored.size());
+        }
+    }
+
+    /** Returns the stored form of a value in version 2, or null if that is the value itself. */
+    private @Nullable ByteWriter store(
+            SstableCoder with,
+            byte[] key,
+            int keyOffset,
+            int keyLength,
+            long sequence,
+            byte[] value,
+            int offset,
+            int length)
+            throws IOException {
+        DictionarySelector.Choice choice = with.code(key, keyOffset, keyLength, value, offset, length);
+        if (choice == null || !values.accepts(choice.id(), rawBytes)) {
+            return values.escaped(value, offset, length);
+        }
+        shortenDataPage();
+        return values.coded(
+                choice.id(),
+                () -> choice.encoder().dictionary().toBytes(),
+                sequence,
+                with.coded(),
+                0,
+                with.codedLength());
+    }
+
+    private void shortenDataPage() {
+        dataPageSize = Math.min(dataPageSize, DENSE_PAGE_SIZE);
+    }
+
+    private void addStored(
+            byte[] key, int keyOffset, int keyLength, long sequence, byte[] value, int valueOffset, int valueLength)
+            throws IOException {
         requireLimits(keyLength, sequence, valueLength);
         int shared = 0;
         boolean newKey = true;
         if (entries == 0) {
             smallestKey = Arrays.copyOfRange(key, keyOffset, keyOffset + keyLength);
-            frames.append(SstableMetadata.header(fileNumber));
+            frames.append(SstableMetadata.header(version(), fileNumber));
         } else {
             shared = mismatch(key, keyOffset, keyLength);
             newKey = shared >= 0;
             shared = newKey ? shared : keyLength;
             requireOrder(key, keyOffset, keyLength, shared, newKey, sequence);
-            if (data.fill() + data.growth(keyLength, shared, valueLength) > options.pageSize()) {
+            if (data.fill() + data.growth(keyLength, shared, valueLength) > dataPageSize) {
                 endDataPage(key, keyOffset, newKey ? shared : -1);
             }
         }
@@ -128,19 +201,30 @@ public final class SstableWriter implements Closeable {
         largestSequence = Math.max(largestSequence, sequence);
     }
 
+    private int version() {
+        return coder == null ? SstableFormat.OLDEST_VERSION : SstableFormat.CODED_VERSION;
+    }
+
     /** Number of entries added so far. */
     public long entries() {
         return entries;
     }
 
     /**
-     * Adds the current entry of a cursor over other SSTables. The cursor must return full index keys.
+     * Adds the current entry of a cursor over other SSTables. The cursor must return full index keys. A coded
+     * value keeps its bits, if this file takes its dictionary.
      *
      * @throws CorruptionException if {@link #add} rejects the entry, for example because two of those SSTables contain
      *     it
      */
     public void copy(EntryCursor at) throws IOException {
         try {
+            if (at.source() instanceof SstableCursor source) {
+                if (copyCoded(source)) {
+                    return;
+                }
+                source.readValue();
+            }
             add(
                     at.keyArray(),
                     at.keyOffset(),
@@ -152,6 +236,27 @@ public final class SstableWriter implements Closeable {
         } catch (IllegalArgumentException e) {
             throw SstableEntries.corrupt(at, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Adds a cursor's entry without decoding its value. Returns false, and adds nothing, if that is not possible. */
+    private boolean copyCoded(SstableCursor source) throws IOException {
+        DictionaryRef dictionary = coder == null ? null : source.codedWith();
+        if (dictionary == null || !values.accepts(dictionary.id(), rawBytes)) {
+            return false;
+        }
+        requireOpen();
+        shortenDataPage();
+        SstablePageCursor entry = source.storedEntry();
+        long sequence = entry.sequence();
+        ByteWriter stored = values.coded(
+                dictionary.id(),
+                () -> source.file().dictionary(dictionary).toBytes(),
+                sequence,
+                entry.bytes(),
+                entry.valueAt() + 1,
+                entry.valueLength() - 1);
+        addStored(entry.key(), 0, entry.keyLength(), sequence, stored.array(), 0, stored.size());
+        return true;
     }
 
     private static void requireLimits(int keyLength, long sequence, int valueLength) {
@@ -185,7 +290,8 @@ public final class SstableWriter implements Closeable {
     }
 
     /**
-     * Approximate size of the file if it were finished now. Data that is not compressed yet counts with its full size.
+     * Approximate size of the file if it were finished now. Data that is not compressed yet counts with its full size,
+     * and dictionaries do not count.
      */
     public long fileSizeEstimate() {
         long open = data.fill();
@@ -260,7 +366,15 @@ public final class SstableWriter implements Closeable {
 
     private void writePage(int kind, PageBuilder builder) throws IOException {
         ByteWriter raw = builder.finish();
-        lastPage = frames.appendFrame(kind, raw.array(), raw.size(), options.compress());
+        if (kind == KIND_DATA && coder != null && options.compress()) {
+            lastPage = frames.appendDataPage(raw.array(), raw.size(), builder.prefixLength(), coder);
+            dataPageSize = options.pageSize();
+            if (frames.isLastPagePacked()) {
+                shortenDataPage();
+            }
+        } else {
+            lastPage = frames.appendFrame(kind, raw.array(), raw.size(), options.compress());
+        }
         builder.reset();
     }
 
@@ -288,6 +402,7 @@ public final class SstableWriter implements Closeable {
             frames.appendFrame(KIND_FILTER, chunk, chunk.length, false);
         }
         SstableMetadata metadata = new SstableMetadata(
+                version(),
                 new SstableSummary(fileNumber, 0, entries, smallest, largest, smallestSequence, largestSequence),
                 filter.keys(),
                 rawBytes,
@@ -295,10 +410,11 @@ public final class SstableWriter implements Closeable {
                 height,
                 filterOffset,
                 BloomFilter.blocks(filter.keys(), options.filterBitsPerKey()),
+                values.appendDictionaries(frames),
                 new FrameRef(0, 0));
         ByteWriter properties = metadata.encode();
         FrameRef at = frames.appendFrame(KIND_PROPERTIES, properties.array(), properties.size(), false);
-        frames.append(SstableMetadata.footer(fileNumber, at));
+        frames.append(SstableMetadata.footer(version(), fileNumber, at));
         frames.flush();
         file.sync();
         file.close();

@@ -11,6 +11,10 @@
  * <p>A get reads a chunk of the Bloom filter, the root page (which stays in memory), any further index pages, and one
  * data page. Each is copied to the heap and verified when it is loaded. A write collects entries into a data page,
  * compresses that into a frame, and adds a separator to the index page above it, and so on up to the root.
+ *
+ * <p>In the primary index, a {@link io.blockdb.sstable.SstableCoder} also codes small values and packs hexadecimal keys
+ * with {@link io.blockdb.codec}, and {@code DictionarySelector} decides when a dictionary is used or trained. A file
+ * contains every dictionary that it needs, so it depends on no other file.
  */
 @NullMarked
 package io.blockdb.sstable;

@@ -166,8 +166,8 @@ final class CompactionJobTest {
         SstableInfo input = compaction.inputs().get(0);
         CompactionJob run = new CompactionJob(
                 files, DATABASE, OPTIONS, level -> SMALL_PAGES, nextNumber::getAndIncrement, () -> false);
-        CorruptionException found =
-                assertThrows(CorruptionException.class, () -> run.run(compaction, cursors(List.of(input, input))));
+        CorruptionException found = assertThrows(
+                CorruptionException.class, () -> run.run(compaction, cursors(List.of(input, input)), null));
         assertEquals(SstableFormat.fileName(input.fileNumber()), found.file());
         closeAll();
     }
@@ -179,7 +179,7 @@ final class CompactionJobTest {
         CompactionJob run = new CompactionJob(
                 files, DATABASE, OPTIONS, level -> SMALL_PAGES, nextNumber::getAndIncrement, () -> false);
         List<EntryCursor> cursors = cursors(compaction.inputs()).subList(0, 2);
-        assertThrows(IllegalStateException.class, () -> run.run(compaction, cursors));
+        assertThrows(IllegalStateException.class, () -> run.run(compaction, cursors, null));
         assertEquals(before, files.list(INDEX));
         closeAll();
     }
@@ -225,7 +225,7 @@ final class CompactionJobTest {
     private List<SstableInfo> run(Compaction compaction, BooleanSupplier cancelled) throws IOException {
         CompactionJob run = new CompactionJob(
                 files, DATABASE, OPTIONS, level -> SMALL_PAGES, nextNumber::getAndIncrement, cancelled);
-        return run.run(compaction, cursors(compaction.inputs()));
+        return run.run(compaction, cursors(compaction.inputs()), null);
     }
 
     private List<EntryCursor> cursors(List<SstableInfo> infos) throws IOException {

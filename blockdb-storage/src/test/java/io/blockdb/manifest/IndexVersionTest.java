@@ -32,7 +32,7 @@ final class IndexVersionTest {
                 key = to + 1;
                 files.add(file(number, 1, text(from), text(to), 0, 9));
             }
-            IndexVersion version = new IndexVersion(1, files, null, null, 100, 0, null);
+            IndexVersion version = new IndexVersion(1, files, null, null, 100, 0, null, false);
             for (int i = 0; i < key + 3; i++) {
                 byte[] sought = bytes(text(i));
                 List<SstableInfo> covering =
@@ -77,7 +77,7 @@ final class IndexVersionTest {
     }
 
     private static void assertRefused(List<SstableInfo> files) {
-        assertThrows(IllegalArgumentException.class, () -> new IndexVersion(1, files, null, null, 100, 0, null));
+        assertThrows(IllegalArgumentException.class, () -> new IndexVersion(1, files, null, null, 100, 0, null, false));
     }
 
     @Test

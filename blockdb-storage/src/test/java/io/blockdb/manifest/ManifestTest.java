@@ -53,6 +53,28 @@ final class ManifestTest {
     }
 
     @Test
+    void versionThreeAllowsCodedSstablesWithOrWithoutExpiries() throws IOException {
+        IndexVersion allowing = Versions.golden().allowingCodedSstables();
+        byte[] golden;
+        try (InputStream in = ManifestTest.class.getResourceAsStream("/golden/manifest-v3")) {
+            assertNotNull(in, "the golden file");
+            golden = in.readAllBytes();
+        }
+        assertArrayEquals(golden, ManifestFormat.encode(allowing).toBytes());
+        assertVersion(allowing, ManifestFormat.decode(golden));
+        assertNull(ManifestFormat.decode(golden).expiries());
+
+        IndexVersion edited = allowing.afterFlush(List.of(), LEDGER, point(43))
+                .afterCompaction(List.of(), List.of())
+                .afterErasures(LEDGER, point(1), 18)
+                .withoutErasures()
+                .withExpiries(new ExpiryIndex());
+        IndexVersion read = ManifestFormat.decode(ManifestFormat.encode(edited).toBytes());
+        assertTrue(read.allowsCodedSstables());
+        assertNotNull(read.expiries());
+    }
+
+    @Test
     void manyExpiriesTakeLittleSpaceAndAreAllFound() throws IOException {
         long[] times = Seed.random().longs(20_000, 1, 1L << 53).toArray();
         ExpiryIndex expiries = new ExpiryIndex();
@@ -84,6 +106,7 @@ final class ManifestTest {
         assertEquals(expected.reached(), found.reached());
         assertEquals(expected.nextFileNumber(), found.nextFileNumber());
         assertEquals(expected.erasuresDoneThrough(), found.erasuresDoneThrough());
+        assertEquals(expected.allowsCodedSstables(), found.allowsCodedSstables());
     }
 
     @Test
@@ -129,14 +152,14 @@ final class ManifestTest {
     @Test
     void newerAndForeignFilesAreNotReportedAsDamage() throws IOException {
         ByteWriter newer = new ByteWriter(64);
-        newer.bytes(goldenBytes(), 0, 8).i32(3).i64(99);
+        newer.bytes(goldenBytes(), 0, 8).i32(4).i64(99);
         CRC32C crc = new CRC32C();
         crc.update(newer.array(), 0, newer.size());
         newer.i32((int) crc.getValue()).bytes(new byte[30]);
         UnsupportedFormatException tooNew =
                 assertThrows(UnsupportedFormatException.class, () -> ManifestFormat.decode(newer.toBytes()));
         assertEquals(
-                "index/MANIFEST: format version 3 is too new: use a newer BlockDB (this version reads 1 to 2)",
+                "index/MANIFEST: format version 4 is too new: use a newer BlockDB (this version reads 1 to 3)",
                 tooNew.getMessage());
 
         byte[] leveldb = Versions.bytes("MANIFEST-000001 of some other program\n");

@@ -52,6 +52,7 @@ final class Versions {
                 point(42),
                 20,
                 17,
-                null);
+                null,
+                false);
     }
 }

@@ -11,6 +11,7 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.fixtures.Events;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.sstable.Oracle.At;
 import io.blockdb.sstable.SstableForger.Section;
@@ -54,7 +55,7 @@ final class ForgedSstableTest {
 
     /** The sections in which a read notices every change that would alter its result. */
     private static final Set<Section> SELF_CHECKING =
-            EnumSet.of(Section.HEADER, Section.FRAME_HEAD, Section.PROPERTIES, Section.FOOTER);
+            EnumSet.of(Section.HEADER, Section.FRAME_HEAD, Section.DICTIONARY, Section.PROPERTIES, Section.FOOTER);
 
     private final MemoryFileSystem files = new MemoryFileSystem();
     private final Random random = Seed.random();
@@ -87,12 +88,49 @@ final class ForgedSstableTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = "DICTIONARY", mode = EnumSource.Mode.EXCLUDE)
     void aChangeInAnySection(Section section) throws IOException {
         for (int round = 0; round < ROUNDS; round++) {
             Oracle original = write(round % 3 == 2);
             byte[] good = files.content(FILE);
             byte[] forged = new SstableForger(good).forge(section, random);
+            files.setContent(FILE, forged);
+            try {
+                check(section, original);
+            } catch (IOException | RuntimeException | AssertionError e) {
+                throw new AssertionError("round " + round + ", byte " + Arrays.mismatch(good, forged) + ": " + e, e);
+            }
+        }
+        files.assertNoOpenFiles();
+    }
+
+    /** Writes a file of version 2 that has coded and escaped values, packed keys, and a dictionary. */
+    private Oracle writeCoded() throws IOException {
+        Oracle oracle = new Oracle();
+        Oracle sample = new Oracle();
+        for (int sequence = 0; sequence < 1200; sequence++) {
+            byte[] value = sequence % 10 == 0 ? new byte[] {-1} : Events.value(sequence);
+            sample.entries.put(new At(TABLE.indexKey(Events.key(sequence)), sequence), Events.value(sequence));
+            if (sequence < 60) {
+                oracle.entries.put(new At(TABLE.indexKey(Events.key(sequence)), sequence), value);
+            }
+        }
+        // The first output of a compaction takes the sample, so the second can be small and still be coded.
+        SstableCoder coder = new IndexCoding().newCoder(1260, (table, visitor) -> {});
+        sample.write(new MemoryFileSystem(), FILE, 4, SstableOptions.DEFAULT, coder);
+        oracle.write(files, FILE, 5, new SstableOptions(512, 8, 8, true), coder);
+        return oracle;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HEADER", "FRAME_HEAD", "DATA_PAGE", "DICTIONARY", "PROPERTIES", "FOOTER"})
+    void aChangeInAFileOfVersionTwo(Section section) throws IOException {
+        Oracle original = writeCoded();
+        byte[] good = files.content(FILE);
+        SstableForger forger = new SstableForger(good);
+        assertEquals(SstableFormat.COMPRESSION_HEX_KEYS, good[SstableFormat.HEADER_LENGTH + 1]);
+        for (int round = 0; round < ROUNDS; round++) {
+            byte[] forged = forger.forge(section, random);
             files.setContent(FILE, forged);
             try {
                 check(section, original);
@@ -168,6 +206,7 @@ final class ForgedSstableTest {
             }
             return true;
         });
+        cache.close();
         return outcome;
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.EntryCursor;
+import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.io.FileSystem;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +104,13 @@ final class Oracle {
     }
 
     SstableSummary write(FileSystem files, Path path, long number, SstableOptions options) throws IOException {
-        try (SstableWriter writer = new SstableWriter(files, path, number, options)) {
+        return write(files, path, number, options, null);
+    }
+
+    /** Writes a file of version 2 if there is a coder. */
+    SstableSummary write(FileSystem files, Path path, long number, SstableOptions options, @Nullable SstableCoder coder)
+            throws IOException {
+        try (SstableWriter writer = new SstableWriter(files, path, number, options, coder)) {
             for (Map.Entry<At, byte[]> entry : entries.entrySet()) {
                 byte[] key = concat(new byte[3], entry.getKey().key);
                 byte[] value = concat(new byte[2], entry.getValue());
@@ -110,6 +118,49 @@ final class Oracle {
             }
             return writer.finish();
         }
+    }
+
+    /** Checks that a file has exactly these entries, with a scan in each direction, and gets and seeks of a sample. */
+    void assertContentOf(Sstable file) throws IOException {
+        try (EntryCursor forward = file.cursor();
+                EntryCursor backward = file.cursor();
+                EntryCursor seeking = file.cursor()) {
+            boolean there = forward.first();
+            for (Map.Entry<At, byte[]> entry : entries.entrySet()) {
+                assertAt(entry, forward, there);
+                there = forward.next();
+                At at = entry.getKey();
+                if (at.sequence % 7 == 0) {
+                    assertAt(entry, seeking, seeking.seek(at.key, at.sequence));
+                    IndexHit hit = Objects.requireNonNull(file.get(at.key, at.sequence));
+                    assertArrayEquals(
+                            entry.getValue(),
+                            Arrays.copyOfRange(hit.array(), hit.offset(), hit.offset() + hit.length()));
+                }
+            }
+            assertFalse(there);
+            there = backward.last();
+            for (Map.Entry<At, byte[]> entry : entries.descendingMap().entrySet()) {
+                assertAt(entry, backward, there);
+                there = backward.previous();
+            }
+            assertFalse(there);
+        }
+    }
+
+    /** Checks that a file passes verification, which reports exactly these entries. */
+    void assertVerifies(FileSystem files, Path path, long number) throws IOException {
+        SstableSummary summary = Sstable.verify(files.openUncached(path), path, number, new SstableSink() {
+            @Override
+            public void opened(boolean direct) {}
+
+            @Override
+            public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int offset, int length) {
+                assertArrayEquals(
+                        entries.get(new At(key, sequence)), Arrays.copyOfRange(page, offset, offset + length));
+            }
+        });
+        assertEquals(entries.size(), summary.entries());
     }
 
     /** The newest entry at or below a sequence. */

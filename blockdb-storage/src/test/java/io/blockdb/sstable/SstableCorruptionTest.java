@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
@@ -219,7 +220,7 @@ final class SstableCorruptionTest {
         Path path = Path.of("/made.sst");
         try (WritableFile file = files.create(path)) {
             SstableFrameWriter frames = new SstableFrameWriter(file, 5);
-            frames.append(SstableMetadata.header(5));
+            frames.append(SstableMetadata.header(1, 5));
             ByteWriter page = new ByteWriter(64);
             page.varint(0).varint(1).varint(0).varint(9).bytes(key);
             page.i32(wrong == 3 ? 1 : 0).i32(1);
@@ -229,6 +230,7 @@ final class SstableCorruptionTest {
             byte[] chunk = wrong == 2 ? new byte[64] : filter.build(8)[0];
             FrameRef at = frames.appendFrame(SstableFormat.KIND_FILTER, chunk, chunk.length, false);
             ByteWriter properties = new SstableMetadata(
+                            1,
                             new SstableSummary(5, 0, wrong == 1 ? 2 : 1, key, key, 9, 9),
                             1,
                             1,
@@ -236,11 +238,12 @@ final class SstableCorruptionTest {
                             0,
                             at.offset(),
                             1,
+                            List.of(),
                             at)
                     .encode();
             FrameRef end =
                     frames.appendFrame(SstableFormat.KIND_PROPERTIES, properties.array(), properties.size(), false);
-            frames.append(SstableMetadata.footer(5, end));
+            frames.append(SstableMetadata.footer(1, 5, end));
             frames.flush();
         }
         byte[] content = files.content(path);

@@ -8,6 +8,7 @@ import static io.blockdb.sstable.SstableFormat.HEADER_LENGTH;
 import io.blockdb.db.fixtures.ByteChanges;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
@@ -21,6 +22,7 @@ public final class SstableForger {
         INDEX_PAGE,
         RESTARTS,
         FILTER,
+        DICTIONARY,
         PROPERTIES,
         FOOTER
     }
@@ -48,6 +50,7 @@ public final class SstableForger {
                 case SstableFormat.KIND_DATA -> Section.DATA_PAGE;
                 case SstableFormat.KIND_INDEX -> Section.INDEX_PAGE;
                 case SstableFormat.KIND_FILTER -> Section.FILTER;
+                case SstableFormat.KIND_DICTIONARY -> Section.DICTIONARY;
                 default -> Section.PROPERTIES;
             };
             boolean isPage = section == Section.DATA_PAGE || section == Section.INDEX_PAGE;
@@ -63,6 +66,14 @@ public final class SstableForger {
     /** The sections that this file has. */
     public List<Section> sections() {
         return ranges.stream().map(Range::section).distinct().toList();
+    }
+
+    /** The stored forms of the file's dictionaries. */
+    public List<byte[]> dictionaries() {
+        return ranges.stream()
+                .filter(range -> range.section == Section.DICTIONARY)
+                .map(range -> Arrays.copyOfRange(good, range.from, range.to))
+                .toList();
     }
 
     /** A copy of the file with a random change in a section. */

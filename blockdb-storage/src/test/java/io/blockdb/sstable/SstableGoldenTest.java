@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
+import io.blockdb.db.fixtures.Events;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,8 +16,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * All versions must be able to read files written by version 1. The golden files are never changed. A later LZ4 version
- * may produce other bytes, so only the file without compression must be identical.
+ * All versions must be able to read files of versions 1 and 2. The golden files are never changed. A later LZ4 version
+ * or trainer may produce other bytes, so only the file without compression must be identical.
  */
 final class SstableGoldenTest {
     private static final Path FILE = Path.of("/000042.sst");
@@ -39,6 +40,28 @@ final class SstableGoldenTest {
             }
         }
         return oracle;
+    }
+
+    /** Events with hexadecimal keys, most of them coded with one of two dictionaries, and the entries of version 1. */
+    static Oracle codedContent() {
+        Oracle oracle = content();
+        for (int number = 1000; number < 1200; number++) {
+            TableName table = TableName.of("events-" + number % 2);
+            oracle.entries.put(
+                    new Oracle.At(table.indexKey(Events.key(number)), number), Events.value(number % 2, number));
+        }
+        return oracle;
+    }
+
+    @Test
+    void readsWhatVersionTwoWrote() throws IOException {
+        MemoryFileSystem files = new MemoryFileSystem();
+        files.setContent(FILE, golden("sstable-v2.sst"));
+        try (Sstable table = Sstable.open(files, FILE, 42, new PageCache(1 << 20))) {
+            assertEquals(2, table.dictionaries().size());
+            codedContent().assertContentOf(table);
+            codedContent().assertVerifies(files, FILE, 42);
+        }
     }
 
     private static byte[] golden(String name) throws IOException {

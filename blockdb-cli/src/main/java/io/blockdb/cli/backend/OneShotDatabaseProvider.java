@@ -5,6 +5,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.MemberFiles;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;
+import io.blockdb.db.ShardLedger;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
@@ -107,7 +108,9 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
     }
 
     private <T> T with(Options openOptions, Work<T> work) throws IOException {
-        try (BlockDb db = BlockDb.open(directory, openOptions)) {
+        BlockDb db = BlockDb.open(directory, openOptions);
+        ShardLedger shard = db.shard();
+        try (db) {
             reportRecovery(db, messages);
             warnOfKeyInTrial(directory, openOptions, messages);
             try {
@@ -116,6 +119,9 @@ public final class OneShotDatabaseProvider implements DatabaseProvider {
             } finally {
                 warnOfNoDowngrade(db, messages);
             }
+        } finally {
+            // The flush at the close may have converted the index.
+            shard.takeDowngradeWarning().ifPresent(messages::warning);
         }
     }
 

@@ -110,6 +110,7 @@ final class DatabaseCollector implements MultiCollector {
             disk(families, stats.disk());
             index(families, stats);
             throttle(families, replica);
+            indexCoding(families, replica);
         }
     }
 
@@ -443,6 +444,17 @@ final class DatabaseCollector implements MultiCollector {
                         "blockdb_write_stall_seconds",
                         "Time that writers waited for the index.",
                         stats.stallMicros() / MICROS_PER_SECOND);
+    }
+
+    private static void indexCoding(MetricFamilies families, Node replica) {
+        try {
+            families.counter(
+                    "blockdb_index_coding_failures",
+                    "Values, pages and dictionaries that the index failed to compress. The data is stored without that compression; report a count above 0.",
+                    replica.database().engine().indexCodingFailures());
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("The coding failures of the index are unknown: {}", e.toString());
+        }
     }
 
     private static void throttle(MetricFamilies families, Node replica) {

@@ -187,6 +187,9 @@ final class CompactionWorker {
 
     private void compact(Compaction compaction) throws IOException {
         long begin = timings.now();
+        if (!version().allowsCodedSstables()) {
+            owner.apply(IndexVersion::allowingCodedSstables);
+        }
         List<SstableInfo> outputs = List.of();
         setRunning(compaction);
         try {
@@ -209,9 +212,9 @@ final class CompactionWorker {
             for (SstableInfo input : compaction.inputs()) {
                 SharedSstable shared = index.acquire(input);
                 opened.add(shared);
-                cursors.add(shared.table().cursor());
+                cursors.add(shared.table().cursorForCopying());
             }
-            return job.run(compaction, cursors);
+            return job.run(compaction, cursors, index.compression().newCoder(compaction.inputEntries()));
         } finally {
             opened.forEach(SharedSstable::close);
         }

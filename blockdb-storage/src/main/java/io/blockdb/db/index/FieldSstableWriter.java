@@ -164,7 +164,7 @@ final class FieldSstableWriter {
                 opened.add(shared);
                 cursors.add(shared.table().cursor());
             }
-            return job.run(compaction, cursors);
+            return job.run(compaction, cursors, null);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {

@@ -18,6 +18,7 @@ import io.blockdb.manifest.ExpiryIndex;
 import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
+import io.blockdb.sstable.SstableCoder;
 import io.blockdb.sstable.SstableSummary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -165,6 +166,7 @@ public final class IndexMaintenance {
     }
 
     public void start() {
+        IndexCompression.warnBeforeConversion(version);
         Duty.start("maintenance", shared == null ? null : shared.threads(), List.of(flushing, erasing, treeRepair));
         Duty.start("compaction", shared == null ? null : shared.compactionThreads(), List.of(compactor.duty()));
         index.onWork(this::wake);
@@ -436,9 +438,10 @@ public final class IndexMaintenance {
 
     private void flush(IndexState.FrozenMemtable frozen) throws IOException {
         long begin = timings.now();
-        if (version.number() == 0) {
-            // Write a manifest first, so that SSTables without a manifest always mean that the manifest was lost.
-            commit(IndexVersion.begun(), null);
+        if (!version.allowsCodedSstables()) {
+            // Write a manifest first. So SSTables without a manifest always mean that the manifest was lost, and an
+            // older release rebuilds the index instead of finding SSTables that it would call corrupt.
+            commit((version.number() == 0 ? IndexVersion.begun() : version).allowingCodedSstables(), null);
         }
         // Sync the ledger and save the tables' sequence ranges first, so that a failure leaves no orphaned SSTable.
         ledger.sync();
@@ -447,7 +450,8 @@ public final class IndexMaintenance {
         long number = newFileNumber();
         ExpiryIndex known = version.expiries();
         ExpiryIndex expiries = known == null ? new ExpiryIndex() : known.copy();
-        SstableSummary summary = MemtableWriter.write(frozen.memtable(), fileSystem, root, number, expiries);
+        SstableCoder coder = index.compression().newCoder(frozen.memtable().entryCount());
+        SstableSummary summary = MemtableWriter.write(frozen.memtable(), fileSystem, root, number, coder, expiries);
         assert summary.entries() == frozen.memtable().entryCount() : "a flush has lost or repeated entries";
         assert summary.largestSequence() < frozen.reached().entries() : "a memtable has an entry after its last block";
         IndexVersion flushed =
@@ -467,6 +471,9 @@ public final class IndexMaintenance {
         inDoubtFiles.addAll(added);
         fileSystem.syncDirectory(directory);
         Manifest.write(fileSystem, directory, next);
+        if (next.allowsCodedSstables()) {
+            index.compression().noteConversion(version);
+        }
         version = next;
         index.install(version, flushed);
         compactor.reportBacklog();

@@ -89,6 +89,7 @@ public final class LsmIndex implements AutoCloseable {
 
     private final ErasureQueue erasures = new ErasureQueue();
     private final DeadRanges deadRanges = new DeadRanges();
+    private final IndexCompression compression;
 
     /**
      * The ledger ranges that contain each table's entries; null in a secondary index, whose entries are not those of
@@ -137,6 +138,7 @@ public final class LsmIndex implements AutoCloseable {
         this.compactionOptions = new CompactionOptions(options.compactionThreshold(), options.sstableSize());
         this.cache = cache;
         this.levels = new LevelReader(cache);
+        this.compression = new IndexCompression(() -> state().tables(), levels);
         this.sstables = new SstableRefCounts(cache, deleteFile);
         synchronized (monitor) {
             this.state = new IndexState(sstables.live(version));
@@ -191,6 +193,11 @@ public final class LsmIndex implements AutoCloseable {
     /** Returns the record of which ledger ranges contain each table's entries. */
     TableSpansFile tableSpans() {
         return Objects.requireNonNull(tableSpans);
+    }
+
+    /** Returns the source of coders for new SSTables. Only the primary index uses it. */
+    public IndexCompression compression() {
+        return compression;
     }
 
     /** Returns the cache of key ranges in which every key is deleted or expired. */

@@ -6,6 +6,7 @@ import io.blockdb.io.FileSystem;
 import io.blockdb.manifest.ExpiryIndex;
 import io.blockdb.memtable.EntryPrefetcher;
 import io.blockdb.memtable.Memtable;
+import io.blockdb.sstable.SstableCoder;
 import io.blockdb.sstable.SstableFormat;
 import io.blockdb.sstable.SstableOptions;
 import io.blockdb.sstable.SstableSummary;
@@ -22,10 +23,11 @@ final class MemtableWriter {
      *
      * @param expiries receives the entries that have an expiry time
      */
-    static SstableSummary write(Memtable memtable, FileSystem fileSystem, Path root, long number, ExpiryIndex expiries)
+    static SstableSummary write(
+            Memtable memtable, FileSystem fileSystem, Path root, long number, SstableCoder coder, ExpiryIndex expiries)
             throws IOException {
-        try (SstableWriter writer =
-                new SstableWriter(fileSystem, SstableFormat.path(root, number), number, SstableOptions.ofLevel(0))) {
+        try (SstableWriter writer = new SstableWriter(
+                fileSystem, SstableFormat.path(root, number), number, SstableOptions.ofLevel(0), coder)) {
             for (TableName table : memtable.tables()) {
                 EntryPrefetcher prefetcher = memtable.prefetcher(table);
                 try (EntryCursor cursor = memtable.cursor(table)) {

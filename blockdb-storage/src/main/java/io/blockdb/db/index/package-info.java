@@ -14,6 +14,8 @@
  *       {@code inline_value_limit}, the index stores only its ledger offset. Offsets never change, so compaction does
  *       not move such values, and erasure need not rewrite the primary index. Small values are stored inline, which
  *       saves a ledger read.
+ *   <li><b>Values are compressed one by one</b>, with a dictionary that is trained for their table
+ *       ({@code IndexCompression}). A compaction copies them without decoding.
  *   <li><b>Tombstones are never dropped</b>, nor are overwritten or expired entries, because histories and historical
  *       reads need them. {@code DeadRanges} lets cursors jump over long runs of deleted or expired keys.
  * </ul>
@@ -57,6 +59,8 @@
  *   <li>The SSTables contain each ledger entry before the manifest's point exactly once, and no other.
  *       {@code CompactionJob}, {@code IndexVersion#afterCompaction} and {@code StoredIndex} check the count.
  *   <li>The manifest never covers a block that is not synced ({@code IndexMaintenance#flush}; {@code CrashTest}).
+ *   <li>The manifest has version 3 before an SSTable of version 2 is created, so that an older release rebuilds the
+ *       index ({@code IndexCompression#newCoder}; {@code IndexCompressionTest}).
  *   <li>A frozen memtable contains the entries of consecutive, whole blocks ({@code LsmIndex#blockInserted}).
  *   <li>A get meets the revisions of a key from newest to oldest. Memtables are flushed oldest first
  *       ({@code LsmIndex#install}), and no compaction moves a revision below an older one ({@code CompactionPicker};

@@ -1,6 +1,7 @@
 package io.blockdb.db.state;
 
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.IndexCompression;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
 import java.util.List;
@@ -37,6 +38,7 @@ public final class DowngradeWarning {
             new Release("0.6", 11, true));
 
     private final Ledger ledger;
+    private final IndexCompression index;
     private final AtomicReference<@Nullable String> pending = new AtomicReference<>();
 
     /**
@@ -47,13 +49,17 @@ public final class DowngradeWarning {
      */
     private record Release(String version, int level, boolean readsPacked) {}
 
-    DowngradeWarning(Ledger ledger) {
+    DowngradeWarning(Ledger ledger, IndexCompression index) {
+        this.index = index;
         this.ledger = ledger;
     }
 
-    /** Returns and clears the newest warning, for a program that has no log. */
+    /**
+     * Returns and clears the newest warning, for a program that has no log. If there is none, it is the warning that a
+     * downgrade now has to rebuild the index.
+     */
     public Optional<String> take() {
-        return Optional.ofNullable(pending.getAndSet(null));
+        return Optional.ofNullable(pending.getAndSet(null)).or(index::takeConversionWarning);
     }
 
     /**

@@ -105,7 +105,7 @@ public final class LedgerState implements OpenLedger {
         this.scanner = new TableScanner(ledger, index, readOnly);
         this.openParts = new OpenParts(index, ledger);
         this.level = level;
-        this.downgradeWarning = new DowngradeWarning(ledger);
+        this.downgradeWarning = new DowngradeWarning(ledger, index.compression());
         this.ledgerId = ledgerId;
         this.readOnly = readOnly;
         this.timings = timings;

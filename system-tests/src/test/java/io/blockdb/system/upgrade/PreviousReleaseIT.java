@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
 import io.blockdb.cli.fixtures.CliHarness;
 import io.blockdb.client.Batch;
 import io.blockdb.client.BlockDbClient;
@@ -21,6 +22,7 @@ import io.blockdb.db.Erasure;
 import io.blockdb.db.Options;
 import io.blockdb.db.Packing;
 import io.blockdb.db.RevisionScope;
+import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.system.fixtures.ClusterMember;
 import io.blockdb.system.fixtures.Launched;
@@ -29,6 +31,7 @@ import io.blockdb.testing.Cable;
 import io.blockdb.testing.Directories;
 import io.blockdb.testing.Together;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +41,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
@@ -57,6 +61,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class PreviousReleaseIT {
     private static final Path CURRENT = Path.of(Launched.CLI).getParent().getParent();
     private static final String ERASED = "the-erased-address";
+
+    /** Enough small values for the index to train a dictionary. */
+    private static final int EVENTS = 10_000;
 
     private static final String PAST = """
             table create people --policy versioned --erasable --erase-after 90d
@@ -238,6 +245,111 @@ final class PreviousReleaseIT {
                     previous,
                     (PreviousRelease.IS_BEFORE_0_5 ? "! " : "") + "cli -d " + script.getKey() + " get ada -t people");
         }
+    }
+
+    @Test
+    void rebuildsAnIndexThatThisBuildHasConverted() throws Exception {
+        session(previous, "-d data --memtable-size 4KB", PAST);
+        run(previous, "cli -d data backup copy --with-keys");
+        String warned = here(0, "-d ./data --memtable-size 4KB put a b").err();
+        assertTrue(warned.contains("must rebuild the index"), warned);
+        try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults().withMemtableSizeLimit(2 << 20))) {
+            WriteBatch batch = new WriteBatch();
+            IntStream.range(0, EVENTS)
+                    .forEach(i -> batch.put(TableName.DEFAULT, eventKey(i).getBytes(UTF_8), event(i).getBytes(UTF_8)));
+            db.write(batch);
+        }
+        here(0, "-d ./data backup ./copy");
+        String questions = "get " + eventKey(7) + "\nscan --count\nfind people --where 'city = \"Bern\"' --output csv";
+        String answers = session(CURRENT, "-d data", questions);
+        assertTrue(answers.contains(event(7)), answers);
+        Directories.copy(temp.resolve("data"), temp.resolve("repaired"));
+
+        assertTrue(run(previous, "cli -d data get " + eventKey(7)).contains(event(7)));
+        String refusal = run(previous, "! cli -d data verify 2>&1");
+        assertTrue(refusal.contains("format version 3 is too new") && !refusal.contains(".sst"), refusal);
+        assertEquals(3, manifestVersion(temp.resolve("data")));
+
+        run(previous, "cli -d restored restore copy; cli -d repaired verify --repair");
+        for (String directory : List.of("data", "restored", "repaired")) {
+            assertEquals(answers, session(previous, "-d " + directory, questions), directory);
+            run(previous, "cli -d %1$s put c d; cli -d %1$s verify".formatted(directory));
+        }
+
+        here(0, "-d ./data --memtable-size 4KB put e f");
+        assertEquals(3, manifestVersion(temp.resolve("data")));
+        here(0, "-d ./data backup ./copy");
+        here(0, "-d ./data verify");
+        here(0, "-d ./copy verify");
+    }
+
+    /** Only ledger blocks travel between members, and each member builds its own index. */
+    @Test
+    void itsMemberJoinsAClusterWhoseIndexesHaveTheNewFormat() throws Exception {
+        List<ClusterMember> members = ClusterMember.prepare(3, temp);
+        List<ClusterMember> founders = members.subList(0, 2);
+        ClusterMember old = members.get(2);
+        try {
+            old.install(previous);
+            for (ClusterMember member : members) {
+                member.variables().put("BLOCKDB_CLUSTER_ELECTION_TIMEOUT", "3000");
+                member.variables().put("BLOCKDB_MEMTABLE_SIZE", "1MB");
+            }
+            for (ClusterMember member : founders) {
+                member.start(founders);
+            }
+            for (ClusterMember member : founders) {
+                member.awaitServing();
+            }
+            writeEvents(founders.get(0), 0);
+            old.join(founders.get(0));
+            old.awaitServing();
+            writeEvents(old, EVENTS);
+            for (ClusterMember member : members) {
+                try (BlockDbClient client = member.client()) {
+                    for (int i = 0; i < 2 * EVENTS; i += 997) {
+                        assertEquals(
+                                event(i),
+                                client.get(Key.of("default", eventKey(i)))
+                                        .orElseThrow()
+                                        .text());
+                    }
+                }
+            }
+            Together.close(
+                    members.stream().<AutoCloseable>map(member -> member::stop).toList());
+            for (ClusterMember member : founders) {
+                assertEquals(3, manifestVersion(member.directory()));
+                here(0, "-d ./" + member.id() + " verify");
+            }
+            run(previous, "cli -d " + old.id() + " verify");
+        } finally {
+            members.forEach(ClusterMember::close);
+        }
+    }
+
+    private static void writeEvents(ClusterMember member, int first) {
+        try (BlockDbClient client = member.client()) {
+            for (int from = first; from < first + EVENTS; from += 1_000) {
+                Batch batch = new Batch();
+                IntStream.range(from, from + 1_000).forEach(i -> batch.put(Key.of("default", eventKey(i)), event(i)));
+                client.write(batch);
+            }
+        }
+    }
+
+    private static String eventKey(int number) {
+        return UUID.nameUUIDFromBytes(Integer.toString(number).getBytes(UTF_8)).toString();
+    }
+
+    private static String event(int number) {
+        return "{\"action\":\"invoice.updated\",\"invoice\":" + number * 7919 + ",\"status\":\"approved\",\"amount\":"
+                + number + "}";
+    }
+
+    private static int manifestVersion(Path directory) throws IOException {
+        return ByteBuffer.wrap(Files.readAllBytes(directory.resolve("index/MANIFEST")))
+                .getInt(8);
     }
 
     /** The command that erases the newest value of a person. */

@@ -27,6 +27,7 @@ import io.blockdb.raft.log.LogMemory;
 import io.blockdb.raft.membership.RaftDirectory;
 import io.blockdb.raft.ratis.AwaitedCommits;
 import io.blockdb.raft.ratis.PatchedRpc;
+import io.blockdb.raft.ratis.PlainTermIndex;
 import io.blockdb.raft.ratis.RaftCallFilter;
 import io.blockdb.raft.ratis.RatisVersion;
 import io.blockdb.raft.ratis.VoteFile;
@@ -99,6 +100,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         RaftPort.check(config.host(), config.raftPort(), config.credentials() != null || config.open());
         RaftSettings.requireUsablePath(config.directory());
         RatisVersion.require(RaftServer.class.getClassLoader());
+        PlainTermIndex.install();
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;

@@ -4,6 +4,7 @@ import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -29,6 +30,7 @@ import io.blockdb.proof.Signer;
 import io.blockdb.raft.erasure.MemberErasure;
 import io.blockdb.raft.group.MemberStatus;
 import io.blockdb.raft.log.RaftPositions;
+import io.blockdb.raft.ratis.PlainTermIndex;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -112,6 +114,13 @@ class ClusterTest {
         there.revokeToken(ada.id(), token, "");
         there.remove(ada.id(), "");
         assertFalse(there.find(ada.id()).active());
+    }
+
+    @Test
+    void theRaftLogHasPlainTermsAndIndexes() {
+        assertInstanceOf(
+                PlainTermIndex.class,
+                members.member(members.leader()).group().division().getRaftLog().getLastEntryTermIndex());
     }
 
     @Test

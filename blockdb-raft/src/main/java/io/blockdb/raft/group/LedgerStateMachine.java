@@ -24,9 +24,7 @@ import io.blockdb.raft.ratis.LogSegments;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -72,9 +70,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class LedgerStateMachine extends DurableStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerStateMachine.class);
-
-    /** How many recent block hashes are kept for comparison with the leader's. */
-    private static final int RECENT_HASHES_MAX = 1024;
 
     /**
      * The maximum size of a proposal that is decoded on the calling thread, which is faster than waking a decoder
@@ -192,16 +187,9 @@ public final class LedgerStateMachine extends DurableStateMachine {
      */
     private final AtomicLong arrivedBytes = new AtomicLong();
 
-    /** The hashes of the most recent blocks, keyed by the ledger's block count with that block. */
+    /** The hashes of the most recent blocks, for comparison with the leader's. */
     @GuardedBy("lock")
-    private final Map<Long, Hash> recentHashes = new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, Hash> eldest) {
-            return size() > RECENT_HASHES_MAX;
-        }
-    };
+    private final RecentHashes recentHashes = new RecentHashes();
 
     /**
      * Creates the state machine for one start of a Raft group.
@@ -488,8 +476,7 @@ public final class LedgerStateMachine extends DurableStateMachine {
      */
     @GuardedBy("lock")
     private void compareWithLeader(ProposalHeader proposal) {
-        Hash own = recentHashes.get(proposal.blocks());
-        if (own != null && !own.equals(proposal.lastHash())) {
+        if (recentHashes.contradicts(proposal.blocks(), proposal.lastHash())) {
             listener.differs();
         }
     }

@@ -53,8 +53,8 @@
  * keeps a leaving member from getting the longest log.
  *
  * <p><b>Speed and memory.</b> {@link DirectAppender}, {@link AwaitedCommits}, {@link NoOpMetricRegistries},
- * {@link LogWriteBuffer} and {@link LogCache} protect no rule. They save thread handoffs, messages, CPU time and
- * memory.
+ * {@link PlainTermIndex}, {@link LogWriteBuffer} and {@link LogCache} protect no rule. They save thread handoffs,
+ * messages, CPU time and memory.
  *
  * <p><b>Threads.</b> Network threads are shared by all groups, so they must not wait for a disk. {@link AppendQueue}
  * moves a request to a worker if it must queue or persist a term, and {@link RaftCallFilter} admits a message on a

@@ -39,6 +39,9 @@ public final class MemberThreads {
 
     private static final long PERMIT_WAIT_MILLIS = 50;
 
+    /** The fractional parts of this number's multiples are nearly evenly spaced, however many are taken. */
+    private static final double GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
+
     /** Runs this replica's tasks that may block. Rejects tasks after {@link #stop}. */
     public final Executor workers = this::work;
 
@@ -167,7 +170,19 @@ public final class MemberThreads {
      * Repeats a task on the timer thread. All replicas share that thread, so the task must only hand work to a worker.
      */
     private synchronized void every(long millis, Runnable task) {
-        periodicTasks.add(shared.timer.scheduleWithFixedDelay(() -> run(task), millis, millis, TimeUnit.MILLISECONDS));
+        long first = firstDelayMillis(millis, periodicTasks.size());
+        periodicTasks.add(shared.timer.scheduleWithFixedDelay(() -> run(task), first, millis, TimeUnit.MILLISECONDS));
+    }
+
+    /**
+     * Returns the delay before the first run of a periodic task, which is at most its interval. The delays of
+     * consecutive tasks are spread evenly over the interval. Otherwise all of a replica's tasks would wake their
+     * workers together, which occupy the processors for several milliseconds, and delay the writes in flight.
+     *
+     * @param number how many periodic tasks were scheduled before this one
+     */
+    static long firstDelayMillis(long intervalMillis, int number) {
+        return intervalMillis - (long) (intervalMillis * (number * GOLDEN_RATIO % 1));
     }
 
     /** Repeats a task on a worker at a fixed interval. A run is skipped while the previous one is still in progress. */

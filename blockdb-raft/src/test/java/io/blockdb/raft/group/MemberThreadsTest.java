@@ -3,11 +3,14 @@ package io.blockdb.raft.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.raft.calls.BlockingCalls;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,6 +28,20 @@ class MemberThreadsTest {
                 return "interrupted";
             }
         });
+    }
+
+    @Test
+    void periodicTasksStartApartAndWithinTheirInterval() {
+        long[] delays = IntStream.range(0, 16)
+                .mapToLong(number -> MemberThreads.firstDelayMillis(1_000, number))
+                .sorted()
+                .toArray();
+
+        long previous = 0;
+        for (long delay : delays) {
+            assertTrue(delay - previous >= 30 && delay <= 1_000, Arrays.toString(delays));
+            previous = delay;
+        }
     }
 
     @Test

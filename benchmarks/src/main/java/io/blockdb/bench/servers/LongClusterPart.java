@@ -68,6 +68,11 @@ public final class LongClusterPart extends ServersPart {
                     "The least duration of the load during a rolling restart; 0: none (default ${DEFAULT-VALUE}).")
     private double restartSeconds = 60;
 
+    @Option(
+            names = "--restart-pause",
+            description = "The seconds from one member's being ready to the next restart (default ${DEFAULT-VALUE}).")
+    private double restartPause;
+
     /** @param server the server of a distribution of BlockDB. Its {@code init} also makes the certificates for etcd */
     private record Subject(String system, Product product, Path server) {}
 
@@ -88,6 +93,9 @@ public final class LongClusterPart extends ServersPart {
         fact("warm-up", warmUpSeconds(1) + " s");
         fact("etcd's warm-up", etcdWarmup + " s");
         fact("load during a rolling restart", "at least " + restartSeconds + " s");
+        if (restartPause > 0) {
+            fact("pause between two restarts", restartPause + " s");
+        }
         Subject etcd = new Subject(ETCD, Product.ETCD, blockdb());
         List<Subject> all = new ArrayList<>(List.of(etcd, new Subject(BLOCKDB, Product.BLOCKDB, blockdb())));
         Baseline baseline = baseline();
@@ -188,6 +196,9 @@ public final class LongClusterPart extends ServersPart {
         FutureTask<Long> operator = new FutureTask<>(() -> {
             long begun = System.nanoTime();
             for (int member = 0; member < MEMBERS; member++) {
+                if (member > 0) {
+                    Thread.sleep((long) (restartPause * 1e3));
+                }
                 restart(members, client, member);
             }
             long nanos = System.nanoTime() - begun;

@@ -51,6 +51,9 @@ spec:
   replicas: 3
   # All members start at once: the first start waits until each of them answers.
   podManagementPolicy: Parallel
+  # A rolling update waits this long after a member is ready, so that its JVM has compiled the write path before the next one stops.
+  # Older versions of Kubernetes ignore it with the policy above. There, lower updateStrategy.rollingUpdate.partition step by step.
+  minReadySeconds: 60
   selector:
     matchLabels: { app: blockdb }
   template:

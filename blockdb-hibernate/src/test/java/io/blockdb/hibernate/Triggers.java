@@ -33,6 +33,10 @@ enum Triggers {
                     .toList();
         }
     },
+    /**
+     * The triggers fire at the commit. Two transactions can add to one collection at the same time, and the order of
+     * their commits may differ from that of their inserts.
+     */
     POSTGRESQL {
         @Override
         List<String> create(String table, List<String> columns) {
@@ -41,8 +45,8 @@ enum Triggers {
                             + KEEP + "('" + table + "', current_setting('shop.who'), CASE WHEN TG_OP <> 'INSERT' THEN "
                             + row("OLD", columns, "text") + " END, CASE WHEN TG_OP <> 'DELETE' THEN "
                             + row("NEW", columns, "text") + " END); RETURN NULL; END $$",
-                    "CREATE TRIGGER truth AFTER INSERT OR UPDATE OR DELETE ON " + table
-                            + " FOR EACH ROW EXECUTE FUNCTION truth_of_" + table + "()");
+                    "CREATE CONSTRAINT TRIGGER truth AFTER INSERT OR UPDATE OR DELETE ON " + table
+                            + " INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION truth_of_" + table + "()");
         }
 
         @Override

@@ -14,6 +14,7 @@ import io.blockdb.hibernate.sql.Queries;
 import io.blockdb.hibernate.sql.RecordedTable;
 import io.blockdb.hibernate.sql.Row;
 import io.blockdb.hibernate.sql.TableReader;
+import io.blockdb.hibernate.sql.TableReader.Provenance;
 import io.blockdb.records.LedgerException;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -289,6 +290,6 @@ final class Reconciliation {
     private static Map<String, Row> read(TableReader reader, Queries queries, Collection<List<String>> keys, Lock lock)
             throws SQLException {
         return reader.records(
-                reader.read(queries, keys.stream().map(reader::selector).toList(), lock));
+                reader.read(queries, keys.stream().map(reader::selector).toList(), lock, Provenance.NONE));
     }
 }

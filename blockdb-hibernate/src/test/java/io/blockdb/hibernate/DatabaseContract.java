@@ -281,6 +281,22 @@ abstract class DatabaseContract {
     }
 
     @Test
+    void aWriterAfterTheRollbackOfAStatelessSessionKeepsItsChanges() throws Exception {
+        app.boot(Shop.ENTITIES).load();
+        app.as("ann", entities -> entities.persist(new Article("a")));
+        Application.USER.set("bob");
+        try (var session = app.factory.openStatelessSession()) {
+            session.beginTransaction();
+            session.createNativeMutationQuery("SAVEPOINT undone").executeUpdate();
+            session.delete(session.get(Article.class, "a"));
+            session.createNativeMutationQuery("ROLLBACK TO SAVEPOINT undone").executeUpdate();
+            meanwhile("cid", other -> other.find(Article.class, "a").price = 7);
+            session.getTransaction().commit();
+        }
+        assertEquals(List.of("ann: code=a price=0", "cid: price=7"), app.changes("article", "a"));
+    }
+
+    @Test
     void nobodyIsBlamedForTheSameColumnOrCollectionAfterARollbackToASavepoint() throws Exception {
         app.boot(Shop.ENTITIES).load();
         app.as("ann", entities -> {

@@ -109,6 +109,9 @@ public final class Recorder {
         events.getEventListenerGroup(EventType.FLUSH).appendListener(listener);
         events.getEventListenerGroup(EventType.AUTO_FLUSH).appendListener(listener);
         events.getEventListenerGroup(EventType.POST_INSERT).appendListener(listener);
+        events.getEventListenerGroup(EventType.POST_UPDATE).appendListener(listener);
+        events.getEventListenerGroup(EventType.POST_UPSERT).appendListener(listener);
+        events.getEventListenerGroup(EventType.POST_DELETE).appendListener(listener);
         events.getEventListenerGroup(EventType.PRE_UPDATE).appendListener(listener);
         events.getEventListenerGroup(EventType.PRE_UPSERT).appendListener(listener);
         events.getEventListenerGroup(EventType.PRE_DELETE).appendListener(listener);

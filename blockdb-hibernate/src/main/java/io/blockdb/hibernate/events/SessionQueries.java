@@ -5,6 +5,7 @@ import io.blockdb.hibernate.sql.Queries;
 import io.blockdb.hibernate.sql.RecordedTable;
 import io.blockdb.hibernate.sql.Row;
 import io.blockdb.hibernate.sql.Selector;
+import io.blockdb.hibernate.sql.TableReader.Provenance;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.List;
@@ -13,8 +14,12 @@ import java.util.List;
 interface SessionQueries {
     Queries queries();
 
-    /** Reads the selected rows of a table, and notes which physical table they came from. */
-    List<Row> read(RecordedTable table, Collection<Selector> rows, Lock lock) throws SQLException;
+    /** Reads the selected rows of a table, and notes which physical table they came from, if the query selects that. */
+    List<Row> read(RecordedTable table, Collection<Selector> rows, Lock lock, Provenance provenance)
+            throws SQLException;
+
+    /** Returns whether the session is stateless. Its transaction can then still commit after a write has failed. */
+    boolean isStateless();
 
     /** Executes Hibernate's pending JDBC batch, so that later queries see the rows that it writes. */
     void sendBatch();

@@ -6,6 +6,7 @@ import io.blockdb.hibernate.sql.Product.Lock;
 import io.blockdb.hibernate.sql.RecordedTable;
 import io.blockdb.hibernate.sql.Row;
 import io.blockdb.hibernate.sql.Selector;
+import io.blockdb.hibernate.sql.TableReader.Provenance;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -204,11 +205,11 @@ final class TouchedOwners {
         if (known != null && known.before != null) {
             return;
         } else if (advisoryLocks >= ADVISORY_LOCKS_MAX) {
-            session.read(ownerTable, List.of(ownerRow), Lock.WAIT);
+            session.read(ownerTable, List.of(ownerRow), Lock.WAIT, Provenance.NONE);
             return;
         }
-        List<Row> found = session.read(ownerTable, List.of(ownerRow), Lock.SKIP);
-        lockRecords(found.isEmpty() ? session.read(ownerTable, List.of(ownerRow), Lock.NONE) : found);
+        List<Row> found = session.read(ownerTable, List.of(ownerRow), Lock.SKIP, Provenance.NONE);
+        lockRecords(found.isEmpty() ? session.read(ownerTable, List.of(ownerRow), Lock.NONE, Provenance.NONE) : found);
     }
 
     /** Takes the advisory locks for the record keys of some rows, in sorted order to avoid deadlocks. */
@@ -250,7 +251,7 @@ final class TouchedOwners {
     }
 
     private List<Row> read(Collection<Selector> owners, Lock lock) throws SQLException {
-        return session.read(table, owners, lock);
+        return session.read(table, owners, lock, Provenance.LOCATION_AND_WRITER);
     }
 
     private Map<String, Row> records(List<Row> rows) throws SQLException {

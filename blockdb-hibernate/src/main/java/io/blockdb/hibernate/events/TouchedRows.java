@@ -6,6 +6,7 @@ import io.blockdb.hibernate.sql.RecordedTable;
 import io.blockdb.hibernate.sql.Row;
 import io.blockdb.hibernate.sql.Selector;
 import io.blockdb.hibernate.sql.TableReader;
+import io.blockdb.hibernate.sql.TableReader.Provenance;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -197,7 +198,9 @@ final class TouchedRows {
 
     /** Keeps the writes of other transactions out of a row's change, after a possible rollback to a savepoint. */
     private void check(TableReader reader, RowTrace trace, @Nullable Row row) {
-        if (!reader.knowsOwnRows()) {
+        if (isUninterrupted()) {
+            return;
+        } else if (!reader.knowsOwnRows()) {
             trace.check(row);
         } else if (row != null && !row.own()) {
             trace.restartAt(row);
@@ -221,8 +224,21 @@ final class TouchedRows {
         }
     }
 
+    /**
+     * Returns whether the application cannot have had control since the first write to this table, so that it has
+     * neither rolled back to a savepoint nor switched to another tenant. That is the usual case: the commit's flush
+     * updates or deletes rows. Hibernate can execute an insert outside any flush, to obtain a generated id.
+     */
+    private boolean isUninterrupted() {
+        return !flushed && inserted.isEmpty() && unlocked.isEmpty() && !session.isStateless();
+    }
+
+    /** Reads rows, with the provenance that is still unknown. Rows that are locked already have a known location. */
     private Map<String, Row> read(Collection<Selector> rows, Lock lock) throws SQLException {
-        return table.reader(session.queries()).records(session.read(table, rows, lock));
+        Provenance provenance = !isUninterrupted()
+                ? Provenance.LOCATION_AND_WRITER
+                : lock == Lock.HELD ? Provenance.NONE : Provenance.LOCATION;
+        return table.reader(session.queries()).records(session.read(table, rows, lock, provenance));
     }
 
     /**

@@ -11,6 +11,7 @@ import io.blockdb.hibernate.sql.RecordedTable;
 import io.blockdb.hibernate.sql.Row;
 import io.blockdb.hibernate.sql.Selector;
 import io.blockdb.hibernate.sql.TableReader;
+import io.blockdb.hibernate.sql.TableReader.Provenance;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.hibernate.JDBCException;
+import org.hibernate.StatelessSession;
 import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
 import org.hibernate.engine.spi.SharedSessionContractImplementor;
 import org.hibernate.resource.transaction.spi.TransactionObserver;
@@ -105,11 +107,14 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
     }
 
     @Override
-    public List<Row> read(RecordedTable table, Collection<Selector> selectors, Lock lock) throws SQLException {
+    public List<Row> read(RecordedTable table, Collection<Selector> selectors, Lock lock, Provenance provenance)
+            throws SQLException {
         Queries queries = queries();
-        List<Row> found = table.reader(queries).read(queries, selectors, lock);
+        List<Row> found = table.reader(queries).read(queries, selectors, lock, provenance);
         Set<Location> seen = locations.computeIfAbsent(table, unused -> new HashSet<>());
-        found.forEach(row -> seen.add(row.location()));
+        if (provenance != Provenance.NONE) {
+            found.forEach(row -> seen.add(Objects.requireNonNull(row.location())));
+        }
         return found;
     }
 
@@ -131,6 +136,11 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         } catch (SQLException e) {
             throw failure("could not read the flushed rows for their history", e);
         }
+    }
+
+    @Override
+    public boolean isStateless() {
+        return session instanceof StatelessSession;
     }
 
     @Override
@@ -185,7 +195,9 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         if (ofTable.isEmpty()) {
             return;
         }
-        for (Location seen : Objects.requireNonNull(locations.get(table))) {
+        Set<Location> ofChanges = Objects.requireNonNull(locations.get(table));
+        assert !ofChanges.isEmpty() : "no query has selected the location of " + table.name();
+        for (Location seen : ofChanges) {
             if (!relayTables.contain(table, seen, queries().connection())) {
                 foreign.add(table.name());
                 return;

@@ -26,8 +26,14 @@ import org.hibernate.event.spi.AutoFlushEvent;
 import org.hibernate.event.spi.AutoFlushEventListener;
 import org.hibernate.event.spi.FlushEvent;
 import org.hibernate.event.spi.FlushEventListener;
+import org.hibernate.event.spi.PostDeleteEvent;
+import org.hibernate.event.spi.PostDeleteEventListener;
 import org.hibernate.event.spi.PostInsertEvent;
 import org.hibernate.event.spi.PostInsertEventListener;
+import org.hibernate.event.spi.PostUpdateEvent;
+import org.hibernate.event.spi.PostUpdateEventListener;
+import org.hibernate.event.spi.PostUpsertEvent;
+import org.hibernate.event.spi.PostUpsertEventListener;
 import org.hibernate.event.spi.PreCollectionRecreateEvent;
 import org.hibernate.event.spi.PreCollectionRecreateEventListener;
 import org.hibernate.event.spi.PreCollectionRemoveEvent;
@@ -54,6 +60,9 @@ final class WriteListener
         implements FlushEventListener,
                 AutoFlushEventListener,
                 PostInsertEventListener,
+                PostUpdateEventListener,
+                PostUpsertEventListener,
+                PostDeleteEventListener,
                 PreUpdateEventListener,
                 PreUpsertEventListener,
                 PreDeleteEventListener,
@@ -100,7 +109,29 @@ final class WriteListener
         }
     }
 
-    private void afterFlush(FlushEvent event) {
+    @Override
+    public void onPostUpdate(PostUpdateEvent event) {
+        afterStatement(event);
+    }
+
+    @Override
+    public void onPostUpsert(PostUpsertEvent event) {
+        afterStatement(event);
+    }
+
+    @Override
+    public void onPostDelete(PostDeleteEvent event) {
+        afterStatement(event);
+    }
+
+    /** A stateless session returns to the application after each statement, as another session does after a flush. */
+    private void afterStatement(Object event) {
+        if (EventSessions.of(event) instanceof StatelessSession) {
+            afterFlush(event);
+        }
+    }
+
+    private void afterFlush(Object event) {
         SharedSessionContractImplementor session = Objects.requireNonNull(EventSessions.of(event));
         WeakReference<TransactionRows> known = transactions.get(session.getTransactionCoordinator());
         TransactionRows rows = known == null ? null : known.get();

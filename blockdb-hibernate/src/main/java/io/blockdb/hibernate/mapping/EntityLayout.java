@@ -151,6 +151,7 @@ public final class EntityLayout {
         return texts;
     }
 
+    @SuppressWarnings("EnumOrdinal") // The mapping stores the ordinal in the column.
     private String text(Object value, JdbcMapping column) {
         if (value instanceof Enum<?> constant) {
             return column.getJdbcType().isInteger() ? Integer.toString(constant.ordinal()) : constant.name();

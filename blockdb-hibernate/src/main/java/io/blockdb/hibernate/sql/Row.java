@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param fields maps the name of each recorded column to its value as JSON
  * @param former the same content in the representation of release 0.6.0, which existing records may still have; null
  *     if the table has no column whose representation differs
- * @param location the physical table from which the row was read
+ * @param location the physical table from which the row was read; null if the query did not select it
  * @param own whether the reading transaction has written this version of the row. Always false unless the reader
- *     {@linkplain TableReader#knowsOwnRows knows}
+ *     {@linkplain TableReader#knowsOwnRows knows}, and the query selected it
  */
 public record Row(
         List<String> key,
         Map<String, String> fields,
         @Nullable Row former,
-        Location location,
+        @Nullable Location location,
         boolean own) {
     /**
      * The maximum total length of a record's field values, in characters. That much fits into one outbox row, even

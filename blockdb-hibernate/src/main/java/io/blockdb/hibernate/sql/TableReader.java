@@ -45,6 +45,15 @@ public final class TableReader {
                     "txid_current_if_assigned()"
                             + " + ((CAST(CAST(xmin AS text) AS bigint) - txid_current_if_assigned()) & 4294967295)");
 
+    /** What a query selects about the origin of each row. Each step costs the database a few percent of an update. */
+    public enum Provenance {
+        NONE,
+        /** The row's {@linkplain Row#location location}. */
+        LOCATION,
+        /** The location, and whether the reading transaction has {@linkplain Row#own written} the row. */
+        LOCATION_AND_WRITER
+    }
+
     private final Product product;
     private final String table;
     private final List<Column> columns;
@@ -54,7 +63,9 @@ public final class TableReader {
     private final List<RecordedTable> owners;
     private final RecordedTable.Details details;
     private final boolean hasXmin;
-    private final String select;
+
+    /** The SELECT and FROM clauses for each provenance. */
+    private final Map<Provenance, String> select;
 
     /** Whether release 0.6.0 recorded some column of this table differently, or not at all. */
     private final boolean hasFormer;
@@ -101,8 +112,11 @@ public final class TableReader {
             position += large ? 2 : 1;
         }
         this.trailer = position;
-        selected.add(Location.expressions(product, table));
-        this.select = "SELECT " + selected + (hasXmin ? ", " + IS_OWN : "") + " FROM " + table;
+        String located = "SELECT " + selected + ", " + Location.expressions(product, table);
+        this.select = Map.of(
+                Provenance.NONE, "SELECT " + selected + " FROM " + table,
+                Provenance.LOCATION, located + " FROM " + table,
+                Provenance.LOCATION_AND_WRITER, located + (hasXmin ? ", " + IS_OWN : "") + " FROM " + table);
     }
 
     private Column column(String name) {
@@ -167,16 +181,19 @@ public final class TableReader {
      *
      * @param selectors the conditions, which must all refer to the same columns
      */
-    public List<Row> read(Queries queries, Collection<Selector> selectors, Lock lock) throws SQLException {
+    public List<Row> read(Queries queries, Collection<Selector> selectors, Lock lock, Provenance provenance)
+            throws SQLException {
         List<Selector> all = List.copyOf(selectors);
         List<Row> rows = new ArrayList<>();
         for (int from = 0; from < all.size(); from += SELECTORS_PER_QUERY) {
-            rows.addAll(readBatch(queries, all.subList(from, Math.min(all.size(), from + SELECTORS_PER_QUERY)), lock));
+            List<Selector> batch = all.subList(from, Math.min(all.size(), from + SELECTORS_PER_QUERY));
+            rows.addAll(readBatch(queries, batch, lock, provenance));
         }
         return rows;
     }
 
-    private List<Row> readBatch(Queries queries, List<Selector> selectors, Lock lock) throws SQLException {
+    private List<Row> readBatch(Queries queries, List<Selector> selectors, Lock lock, Provenance provenance)
+            throws SQLException {
         List<Column> by = columns.stream()
                 .filter(column -> selectors.get(0).values().containsKey(column.name()))
                 .toList();
@@ -204,12 +221,12 @@ public final class TableReader {
         String hint = product == Product.MYSQL && keyIsPrimary && by.containsAll(key) ? " FORCE INDEX (PRIMARY)" : "";
         String live = details.live() == null ? "" : " AND " + details.live();
         return queries.list(
-                select + hint + " WHERE " + condition + live + product.clause(lock),
+                select.get(provenance) + hint + " WHERE " + condition + live + product.clause(lock),
                 parameters,
-                result -> row(queries, result, lock));
+                result -> row(queries, result, lock, provenance));
     }
 
-    private Row row(Queries queries, ResultSet result, Lock lock) throws SQLException {
+    private Row row(Queries queries, ResultSet result, Lock lock, Provenance provenance) throws SQLException {
         List<String> keyTexts = keyTexts(result, this::position);
         Map<String, String> fields = new LinkedHashMap<>();
         for (Column column : columns) {
@@ -224,8 +241,9 @@ public final class TableReader {
                                     sha256 -> pieces(queries, column, keyTexts, sha256, lock))
                             : column.type().json(result, position(column)));
         }
-        Row row = new Row(
-                keyTexts, fields, null, Location.read(result, trailer), hasXmin && result.getBoolean(trailer + 2));
+        Location location = provenance == Provenance.NONE ? null : Location.read(result, trailer);
+        boolean own = provenance == Provenance.LOCATION_AND_WRITER && hasXmin && result.getBoolean(trailer + 2);
+        Row row = new Row(keyTexts, fields, null, location, own);
         return hasFormer ? row.with(fields, row.with(formerFields(result, fields), null)) : row;
     }
 

@@ -82,10 +82,10 @@ public final class ChangeQuery {
     /**
      * Selects the page that follows an earlier page of the same query.
      *
-     * @param cursor the {@link ChangePage#cursor} of the earlier page; null for the first page
+     * @param cursor the {@link ChangePage#cursor} of the earlier page; null or empty for the first page
      */
     public ChangeQuery after(@Nullable String cursor) {
-        return new ChangeQuery(from, until, filters, cursor);
+        return new ChangeQuery(from, until, filters, cursor == null || cursor.isEmpty() ? null : cursor);
     }
 
     @Nullable

@@ -47,7 +47,7 @@ final class PastReader<T> {
 
     PastState<T> read(@Nullable String cursor) {
         ReadCursor cursors = ReadCursor.of(selections);
-        List<String> start = cursor == null ? List.of("0", "") : cursors.decode(cursor, 2, 1);
+        List<String> start = cursor == null || cursor.isEmpty() ? List.of("0", "") : cursors.decode(cursor, 2, 1);
         warnings.addGaps(selections, null, at);
         String after = start.get(1);
         for (int i = (int) Math.min(selections.size(), Long.parseLong(start.get(0))); i < selections.size(); i++) {

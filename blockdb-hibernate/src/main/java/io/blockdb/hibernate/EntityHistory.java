@@ -24,6 +24,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -324,13 +325,17 @@ public final class EntityHistory implements AutoCloseable {
      * <p>No index leads to a collection's rows, so the ledger is scanned backwards until the page is full. In a large
      * ledger, give the query a period.
      *
+     * <p>If Hibernate's tenant resolver names another tenant than the entity's {@code @TenantId}, the page is empty.
+     *
      * @param type the entity's class. The tables of its subclasses are included
      * @param id the entity's id, or the key of its record as a string
      * @throws IllegalArgumentException if the class is no recorded entity, or the id does not fit it
      * @throws LedgerException if the ledger fails. The first query for a class also needs the SQL database
      */
     public ChangePage<Map<String, @Nullable Object>> changes(Class<?> type, Object id, ChangeQuery query) {
-        return parts().ledger().changes(select(type, id), this::records, query);
+        return select(type, id)
+                .map(rows -> parts().ledger().changes(rows, this::records, query))
+                .orElseGet(() -> new ChangePage<>(List.of(), List.of(), null));
     }
 
     /** Returns the first page of {@linkplain #at(Class, Object, Instant, String) an entity as it was at a time}. */
@@ -349,17 +354,21 @@ public final class EntityHistory implements AutoCloseable {
      */
     public PastState<Map<String, @Nullable Object>> at(
             Class<?> type, Object id, Instant time, @Nullable String cursor) {
-        return parts().ledger().at(select(type, id), this::records, time, cursor);
+        return select(type, id)
+                .map(rows -> parts().ledger().at(rows, this::records, time, cursor))
+                .orElseGet(() -> new PastState<>(List.of(), List.of(), null));
     }
 
-    private List<RowSelection> select(Class<?> type, Object id) {
+    /** Returns the selections of an entity, or an empty optional if it does not belong to the thread's tenant. */
+    private Optional<List<RowSelection>> select(Class<?> type, Object id) {
         EntitySelections known = selections.get(type);
         if (known == null) {
             known = EntitySelections.of(
                     parts().recorder().mapping(), type, parts().outbox().rows());
             selections.put(type, known);
         }
-        return known.select(Objects.requireNonNull(id, "id"));
+        List<RowSelection> rows = known.select(Objects.requireNonNull(id, "id"));
+        return known.isVisible(rows, this::records) ? Optional.of(rows) : Optional.empty();
     }
 
     /**

@@ -29,12 +29,14 @@ import jakarta.persistence.Version;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.hibernate.MappingException;
 import org.hibernate.Session;
@@ -47,6 +49,7 @@ import org.hibernate.annotations.SoftDelete;
 import org.hibernate.annotations.Subselect;
 import org.hibernate.annotations.TenantId;
 import org.hibernate.cfg.Configuration;
+import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.hibernate.type.YesNoConverter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -365,6 +368,46 @@ class MappingTest {
         configuration.getProperties().putAll(history.settings());
         configuration.getProperties().putAll(settings);
         return configuration.buildSessionFactory();
+    }
+
+    @Test
+    void aTenantReadsOnlyTheHistoryOfItsOwnEntities() {
+        AtomicReference<String> tenant = new AtomicReference<>("south");
+        CurrentTenantIdentifierResolver<String> resolver = new CurrentTenantIdentifierResolver<>() {
+            @Override
+            public String resolveCurrentTenantIdentifier() {
+                return tenant.get();
+            }
+
+            @Override
+            public boolean validateExistingCurrentSessions() {
+                return false;
+            }
+
+            @Override
+            public boolean isRoot(String id) {
+                return id.equals("root");
+            }
+        };
+        app.history =
+                EntityHistory.builder(app.source, app.ledger).entities("Memo").build();
+        app.factory = withTenant(app.history, Map.of("hibernate.tenant_identifier_resolver", resolver));
+        app.load();
+        app.as("ann", entities -> entities.persist(new Memo()));
+        app.as("ann", entities -> entities.remove(entities.find(Memo.class, 0L)));
+        assertEquals(2, app.changes("memo", "0").size());
+        Instant inserted = app.versions("memo", "0").get(0).time();
+
+        for (String reader : List.of("south", "north", "root")) {
+            tenant.set(reader);
+            boolean sees = !reader.equals("north");
+            assertEquals(
+                    sees ? 2 : 0, app.history.changes(Memo.class, 0L).changes().size(), reader);
+            assertEquals(
+                    sees ? 1 : 0,
+                    app.history.at(Memo.class, 0L, inserted).rows().size(),
+                    reader);
+        }
     }
 
     @Test

@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.blockdb.hibernate.Shop.Article;
+import io.blockdb.records.ChangeQuery;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.testing.Ports;
+import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +27,8 @@ import org.hibernate.Version;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringBootVersion;
@@ -33,6 +37,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -43,6 +48,7 @@ import org.springframework.security.core.AuthenticatedPrincipal;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.userdetails.User;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** The auto-configuration. The project in examples/spring-boot tests it with the starters. */
@@ -102,6 +108,35 @@ class SpringTest {
         return await(() -> history.records(table).latest(code), found -> found.isPresent())
                 .orElseThrow()
                 .user();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReasonIsRecordedThroughTheSharedEntityManager(boolean openInView) {
+        try (var context = run("--blockdb.directory=" + temp, "--blockdb.entities=Article")) {
+            EntityHistory history = context.getBean(EntityHistory.class);
+            EntityManagerFactory factory = context.getBean(EntityManagerFactory.class);
+            EntityManager shared = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            try (EntityManager ofView = factory.createEntityManager()) {
+                if (openInView) {
+                    TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(ofView));
+                }
+                String outside = assertThrows(IllegalStateException.class, () -> history.setReason(shared, "T-1"))
+                        .getMessage();
+                assertTrue(outside.startsWith("a reason belongs to a transaction"), outside);
+                new TransactionTemplate(new JpaTransactionManager(factory)).executeWithoutResult(status -> {
+                    history.setReason(shared, "T-2");
+                    shared.persist(new Article("a"));
+                });
+                Class<?> proxy = ofView.getReference(Article.class, "b").getClass();
+                var page = await(
+                        () -> history.changes(proxy, "a", ChangeQuery.all().after("")),
+                        found -> !found.changes().isEmpty());
+                assertEquals("T-2", page.changes().get(0).commit().reason());
+            } finally {
+                TransactionSynchronizationManager.unbindResourceIfPossible(factory);
+            }
+        }
     }
 
     /** Its class depends on the version of Spring Boot. */

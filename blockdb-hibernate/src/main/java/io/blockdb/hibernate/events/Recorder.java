@@ -93,8 +93,7 @@ public final class Recorder {
 
     /** Sets the reason of an entity manager's current transaction, and throws if it has none that is recorded. */
     public void setReason(EntityManager entities, String reason) {
-        SharedSessionContractImplementor session =
-                entities.isJoinedToTransaction() ? entities.unwrap(SharedSessionContractImplementor.class) : null;
+        SharedSessionContractImplementor session = sessionOf(entities);
         if (session == null || !session.getTransactionCoordinator().isTransactionActive()) {
             throw new IllegalStateException("a reason belongs to a transaction, and the EntityManager has none: call"
                     + " setReason after the transaction has begun, as in a method with @Transactional");
@@ -103,6 +102,18 @@ public final class Recorder {
                     "the EntityManager belongs to a factory that this history does not record");
         }
         installed().listener().setReason(session, reason);
+    }
+
+    /**
+     * Returns the session behind an entity manager, or null if Spring's shared proxy has none in this thread.
+     * {@code isJoinedToTransaction} cannot tell: with open-in-view, Spring answers false within a transaction.
+     */
+    private static @Nullable SharedSessionContractImplementor sessionOf(EntityManager entities) {
+        try {
+            return entities.unwrap(SharedSessionContractImplementor.class);
+        } catch (IllegalStateException noSession) {
+            return null;
+        }
     }
 
     private static void listen(EventListenerRegistry events, WriteListener listener) {

@@ -1,21 +1,31 @@
 package io.blockdb.hibernate.mapping;
 
 import io.blockdb.hibernate.sql.RecordedTable;
+import java.lang.reflect.AnnotatedElement;
 import java.math.BigInteger;
 import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hibernate.annotations.TenantId;
+import org.hibernate.context.spi.CurrentTenantIdentifierResolver;
 import org.hibernate.metamodel.MappingMetamodel;
+import org.hibernate.metamodel.mapping.AttributeMapping;
 import org.hibernate.metamodel.mapping.BasicValuedModelPart;
 import org.hibernate.metamodel.mapping.EntityValuedModelPart;
 import org.hibernate.metamodel.mapping.JdbcMapping;
 import org.hibernate.metamodel.mapping.ModelPart;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.property.access.spi.PropertyAccess;
+import org.hibernate.proxy.HibernateProxy;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes where the history of one entity type is recorded: in the tables of the type and its subtypes, and in those
@@ -36,6 +46,16 @@ public final class EntityLayout {
     public record Part(RecordedTable table, List<String> idColumns) {}
 
     /**
+     * The tenant to which Hibernate restricts the calling thread.
+     *
+     * @param tables the names of the entity's own tables
+     * @param column the column of the entity's {@code @TenantId}
+     * @param id null if the thread has no tenant
+     */
+    public record Tenant(
+            Set<String> tables, String column, @Nullable Object id) {}
+
+    /**
      * Creates the layout of an entity class.
      *
      * @throws IllegalArgumentException if the class is no recorded entity
@@ -50,7 +70,8 @@ public final class EntityLayout {
                 .entity()
                 .getFactory()
                 .getMappingMetamodel();
-        EntityPersister found = model.findEntityDescriptor(type);
+        EntityPersister found =
+                model.findEntityDescriptor(HibernateProxy.class.isAssignableFrom(type) ? type.getSuperclass() : type);
         if (found == null
                 || hierarchy(found).allMatch(name -> mapping.ofEntity(name).isEmpty())) {
             throw new IllegalArgumentException(type.getName() + " has no history: the recorded entities are "
@@ -122,6 +143,43 @@ public final class EntityLayout {
 
     private static String sqlTableOf(CollectionPersister collection) {
         return collection.getAttributeMapping().getKeyDescriptor().getKeyTable();
+    }
+
+    /**
+     * Returns the calling thread's tenant. The result is empty if the entity has no {@code @TenantId}, the factory has
+     * no tenant resolver, or the tenant is a root that sees all rows.
+     *
+     * @throws IllegalStateException if the tenant's column is not recorded
+     */
+    public Optional<Tenant> currentTenant() {
+        CurrentTenantIdentifierResolver<Object> resolver = entity.getFactory().getCurrentTenantIdentifierResolver();
+        List<String> columns = new ArrayList<>();
+        entity.forEachAttributeMapping(attribute -> {
+            if (isTenantId(attribute)) {
+                columns.addAll(MappedValues.columnsOf(attribute));
+            }
+        });
+        if (resolver == null || columns.isEmpty()) {
+            return Optional.empty();
+        }
+        Object id = resolver.resolveCurrentTenantIdentifier();
+        if (id != null && resolver.isRoot(id)) {
+            return Optional.empty();
+        }
+        String column = columns.get(0);
+        if (ownParts().noneMatch(part -> part.table().columns().containsKey(column))) {
+            throw new IllegalStateException("cannot tell which tenant may read the history of " + entity.getEntityName()
+                    + ", because its column " + column + " is not recorded: remove it from blockdb.exclude");
+        }
+        Set<String> tables = ownParts().map(part -> part.table().name()).collect(Collectors.toSet());
+        return Optional.of(new Tenant(tables, column, id));
+    }
+
+    private static boolean isTenantId(AttributeMapping attribute) {
+        PropertyAccess access = attribute.getPropertyAccess();
+        return access != null
+                && access.getGetter().getMember() instanceof AnnotatedElement member
+                && member.isAnnotationPresent(TenantId.class);
     }
 
     /** Returns whether the entity's id is a single string. */

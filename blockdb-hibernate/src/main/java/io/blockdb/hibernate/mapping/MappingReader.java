@@ -406,7 +406,7 @@ final class MappingReader {
                 subject,
                 "it shares the table " + columns.nameOf(table)
                         + " with another mapping, and one of them is a collection. Let only one write it, with mappedBy."
-                        + " Or record neither");
+                        + " Or add the table to blockdb.exclude, and record neither");
     }
 
     private static MappingException refusal(String subject, String reason) {

@@ -74,6 +74,9 @@ final class WriteListener
     /** The number of stack frames between a flush listener and the commit that has caused the flush, with a margin. */
     private static final int COMMIT_FRAMES_MAX = 12;
 
+    /** Fetches the frames up to the commit in one call into the JVM, where the default walker needs two. */
+    private static final StackWalker STACK = StackWalker.getInstance(Set.of(), COMMIT_FRAMES_MAX);
+
     private final RecordedMapping mapping;
     private final RowOutbox outbox;
     private final RelayTables relayTables;
@@ -145,9 +148,8 @@ final class WriteListener
      * call stack tells. If Hibernate renames the method, the result is false, which merely costs a query.
      */
     private static boolean isFlushOfCommit() {
-        return StackWalker.getInstance()
-                .walk(frames -> frames.limit(COMMIT_FRAMES_MAX)
-                        .anyMatch(frame -> frame.getMethodName().equals("flushBeforeTransactionCompletion")));
+        return STACK.walk(frames -> frames.limit(COMMIT_FRAMES_MAX)
+                .anyMatch(frame -> frame.getMethodName().equals("flushBeforeTransactionCompletion")));
     }
 
     @Override

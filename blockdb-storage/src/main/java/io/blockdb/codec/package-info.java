@@ -36,10 +36,10 @@
  *   entry := shared value_length sequence digits value
  * </pre>
  *
- * <p>All keys begin with the first {@code prefix_length} bytes of {@code first_key}. {@code digits} has four bits for
- * each byte of the key after that prefix and after the {@code shared} bytes, the first in the low half of a byte. They
+ * <p>All keys begin with the first {@code prefix_length} bytes of {@code first_key}. <i>digits</i> has four bits for
+ * each byte of the key after that prefix and after the <i>shared</i> bytes, the first in the low half of a byte. They
  * are ignored where {@code first_key} has no digit, and the key has that key's byte. The other fields are those of the
- * unpacked page, but {@code value_length} has at most 2 bytes, and at most 8 together with {@code sequence}.
+ * unpacked page, but {@code value_length} has at most 2 bytes, and at most 8 together with <i>sequence</i>.
  *
  * <p>Tests: {@code DictionaryTest} and {@code HexKeysTest} fuzz the decoders, and {@code SstableGoldenTest} pins both
  * formats.

@@ -227,7 +227,8 @@ abstract class ChangesContract {
         }));
 
         String cursor = read.apply(ALL.limit(1)).cursor();
-        for (String bad : List.of("", "x", "...", cursor.substring(1), cursor + "0")) {
+        assertEquals(cursor, read.apply(ALL.limit(1).after("")).cursor());
+        for (String bad : List.of("x", "...", cursor.substring(1), cursor + "0")) {
             fails(Reason.REFUSED, () -> read.apply(ALL.after(bad)));
         }
         fails(Reason.REFUSED, () -> read.apply(ALL.by("bob").after(cursor)));

@@ -45,7 +45,7 @@ final class DictionarySelector {
     /** A dictionary must reduce the size to this fraction, compared with LZ4 or with the previous dictionary. */
     private static final double GAIN = 0.9;
 
-    /** The length of the chunks that stand for pages when a size is estimated. It is that of the longest pages. */
+    /** To estimate its stored size, a sample is compressed in chunks as long as the pages of the deep levels. */
     private static final int CHUNK_BYTES = 8 << 10;
 
     /**

@@ -22,6 +22,12 @@ final class SstableFrameWriter {
     private static final LZ4Compressor LZ4 = LZ4Factory.fastestInstance().fastCompressor();
     private static final int WRITE_LENGTH = 256 << 10;
 
+    /** The number of data pages that may be packed without trying LZ4, after a page on which LZ4 has lost. */
+    private static final int UNTRIED_PAGES_MAX = 15;
+
+    /** Such a page must pack as well as that one did, within this fraction of its raw length. */
+    private static final double RATIO_TOLERANCE = 0.03;
+
     private final WritableFile file;
     private final long fileNumber;
     private final ByteWriter pending = new ByteWriter(WRITE_LENGTH + (WRITE_LENGTH >> 2));
@@ -30,6 +36,11 @@ final class SstableFrameWriter {
 
     private byte[] compressed = new byte[0];
     private boolean lastPagePacked;
+
+    /** The number of further data pages for which LZ4 is not tried, if they pack to at most {@link #untriedRatioMax}. */
+    private int untriedPagesLeft;
+
+    private double untriedRatioMax;
 
     SstableFrameWriter(WritableFile file, long fileNumber) {
         this.file = file;
@@ -56,15 +67,31 @@ final class SstableFrameWriter {
      * Appends a data page with LZ4 or with packed hexadecimal keys, whichever is shorter, or without compression if
      * neither saves an eighth.
      *
+     * <p>Trying LZ4 on every page would take a fifth of a compaction. So after a page on which it has lost, it is not
+     * tried on the next few pages that pack equally well. The pages on which it would win pack worse, because they have
+     * long plain values or several revisions of a key.
+     *
      * @param prefixLength the length of the prefix that all keys of the page share
      */
     FrameRef appendDataPage(byte[] raw, int length, int prefixLength, SstableCoder coder) throws IOException {
+        if (untriedPagesLeft > 0) {
+            int packedLength = coder.pack(
+                    raw, length, prefixLength, Math.min((int) (untriedRatioMax * length), lengthMax(length)));
+            if (packedLength >= 0) {
+                untriedPagesLeft--;
+                return appendStored(KIND_DATA, COMPRESSION_HEX_KEYS, length, coder.packed(), packedLength);
+            }
+        }
         int lz4Length = compress(raw, length);
         int packedLength = coder.pack(raw, length, prefixLength, Math.min(lz4Length - 1, lengthMax(length)));
         lastPagePacked = packedLength >= 0;
-        return lastPagePacked
-                ? appendStored(KIND_DATA, COMPRESSION_HEX_KEYS, length, coder.packed(), packedLength)
-                : appendShorter(KIND_DATA, raw, length, lz4Length);
+        if (!lastPagePacked) {
+            untriedPagesLeft = 0;
+            return appendShorter(KIND_DATA, raw, length, lz4Length);
+        }
+        untriedPagesLeft = UNTRIED_PAGES_MAX;
+        untriedRatioMax = (double) packedLength / length + RATIO_TOLERANCE;
+        return appendStored(KIND_DATA, COMPRESSION_HEX_KEYS, length, coder.packed(), packedLength);
     }
 
     /** Returns whether the last call of {@link #appendDataPage} has packed the keys. */

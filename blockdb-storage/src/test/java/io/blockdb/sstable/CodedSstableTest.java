@@ -249,6 +249,24 @@ final class CodedSstableTest {
     }
 
     @Test
+    void pagesThatSuitLz4GetItRightAfterPackedOnes() throws IOException {
+        Oracle bareKeys = new Oracle();
+        Oracle repetitions = new Oracle();
+        for (int i = 0; i < 10; i++) {
+            add(bareKeys, TableName.of("t" + i + "a"), 500, number -> new byte[0]);
+            // These pages are short enough when packed, but much shorter with LZ4.
+            add(repetitions, TableName.of("t" + i + "b"), 500, number -> new byte[60]);
+        }
+        Oracle alternating = new Oracle();
+        alternating.entries.putAll(bareKeys.entries);
+        alternating.entries.putAll(repetitions.entries);
+        long apart = flush(bareKeys).summary().fileSize()
+                + flush(repetitions).summary().fileSize();
+        long together = flush(alternating).summary().fileSize();
+        assertTrue(together < 1.05 * apart, together + " bytes together, " + apart + " apart");
+    }
+
+    @Test
     void aTableForWhichLz4IsBetterIsNotTrainedAgainSoon() throws IOException {
         for (int i = 0; i < 3; i++) {
             // Each value has 20 revisions, and nothing in common with other values.

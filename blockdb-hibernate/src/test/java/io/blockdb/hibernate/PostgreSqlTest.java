@@ -77,6 +77,23 @@ class PostgreSqlTest extends DatabaseContract {
     }
 
     @Test
+    void aSwitchOfTheTenantAfterAFlushRecordsNoRowOfTheOtherTenant() throws Exception {
+        app.boot(Shop.ENTITIES).load();
+        app.as("ann", entities -> entities.persist(new Article("a")));
+        app.sql(
+                "CREATE SCHEMA west; CREATE TABLE west.article AS SELECT * FROM article; UPDATE west.article SET price = 9");
+        app.as("bob", entities -> {
+            entities.find(Article.class, "a").price = 1;
+            entities.flush();
+            entities.createNativeQuery("SELECT set_config('search_path', 'west, public', true)")
+                    .getSingleResult();
+        });
+        app.sql("DROP SCHEMA west CASCADE");
+        List<String> changes = app.changes("article", "a");
+        assertTrue(changes.stream().noneMatch(change -> change.contains("price=9")), changes::toString);
+    }
+
+    @Test
     void tenantsWithASearchPathShareNoRecordAndLoseNone() throws Throwable {
         List<Class<?>> entities = List.of(Article.class, Shop.Stock.class);
         app.boot(entities, choice -> choice.entities("Article", "Stock"), "create")

@@ -57,6 +57,7 @@ public final class Recorder {
             throw new IllegalStateException(
                     "an EntityHistory records one EntityManagerFactory, and this is the second: give it its own");
         }
+        WatchingProvider.install(factory);
         factory.addObserver(new SessionFactoryObserver() {
             @Override
             public void sessionFactoryCreated(SessionFactory created) {

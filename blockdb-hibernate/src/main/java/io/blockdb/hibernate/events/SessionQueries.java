@@ -21,6 +21,12 @@ interface SessionQueries {
     /** Returns whether the session is stateless. Its transaction can then still commit after a write has failed. */
     boolean isStateless();
 
+    /**
+     * Returns whether the application has used the connection after a flush that no savepoint preceded. It may then
+     * have switched to another tenant.
+     */
+    boolean isUsedSinceFlush();
+
     /** Executes Hibernate's pending JDBC batch, so that later queries see the rows that it writes. */
     void sendBatch();
 }

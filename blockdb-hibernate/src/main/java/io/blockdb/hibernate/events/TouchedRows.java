@@ -225,12 +225,16 @@ final class TouchedRows {
     }
 
     /**
-     * Returns whether the application cannot have had control since the first write to this table, so that it has
-     * neither rolled back to a savepoint nor switched to another tenant. That is the usual case: the commit's flush
-     * updates or deletes rows. Hibernate can execute an insert outside any flush, to obtain a generated id.
+     * Returns whether the application can have neither rolled back to a savepoint nor switched to another tenant since
+     * the first write to this table. That is the usual case: one flush updates or deletes rows, and the commit follows.
+     * Hibernate can execute an insert outside any flush, to obtain a generated id.
      */
     private boolean isUninterrupted() {
-        return !flushed && inserted.isEmpty() && unlocked.isEmpty() && !session.isStateless();
+        return !flushed
+                && inserted.isEmpty()
+                && unlocked.isEmpty()
+                && !session.isStateless()
+                && !session.isUsedSinceFlush();
     }
 
     /** Reads rows, with the provenance that is still unknown. Rows that are locked already have a known location. */

@@ -12,6 +12,7 @@ import io.blockdb.hibernate.sql.Row;
 import io.blockdb.hibernate.sql.Selector;
 import io.blockdb.hibernate.sql.TableReader;
 import io.blockdb.hibernate.sql.TableReader.Provenance;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,6 +64,12 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
     private @Nullable Author author;
     private boolean unflushed;
 
+    /**
+     * The connection's {@linkplain WatchedConnection#uses uses} at the end of the first flush that no savepoint
+     * preceded. Negative if there was no such flush, or if {@link #afterFlush} has run since.
+     */
+    private long usesAtFlush = -1;
+
     TransactionRows(RowOutbox outbox, RelayTables relayTables) {
         this.outbox = outbox;
         this.relayTables = relayTables;
@@ -76,6 +83,10 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         Author present = outbox.author();
         author = author == null || author.equals(present) ? present : SEVERAL;
         session = writer;
+        if (usesAtFlush >= 0 && mayHaveSavepoint()) {
+            // A rollback to the new savepoint would restore the rows as the earlier flushes have left them.
+            afterFlush();
+        }
         unflushed = true;
     }
 
@@ -99,10 +110,14 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         return Objects.requireNonNull(session).getJdbcCoordinator();
     }
 
+    private Connection connection() {
+        return jdbc().getLogicalConnection().getPhysicalConnection();
+    }
+
     @Override
     public Queries queries() {
         return new Queries(
-                jdbc().getLogicalConnection().getPhysicalConnection(),
+                WatchedConnection.unwatched(connection()),
                 Math.max(0, jdbc().determineRemainingTransactionTimeOutPeriod()));
     }
 
@@ -118,14 +133,38 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         return found;
     }
 
-    /** Returns whether a recorded row was written since the last call of {@link #afterFlush}. */
+    /** Returns whether a recorded row was written since the end of the last flush was noted. */
     boolean hasUnflushedWrites() {
         return unflushed;
+    }
+
+    /** Returns whether the application may have set a savepoint. The transaction must have made a recorded write. */
+    boolean mayHaveSavepoint() {
+        WatchedConnection watched = WatchedConnection.of(connection());
+        return watched == null || watched.mayHaveSavepoint();
+    }
+
+    /** Notes the end of a flush that no rollback to a savepoint can undo, so that its rows keep their locks. */
+    void afterFlushWithoutSavepoint() {
+        unflushed = false;
+        if (usesAtFlush < 0) {
+            usesAtFlush = uses();
+        }
+    }
+
+    @Override
+    public boolean isUsedSinceFlush() {
+        return usesAtFlush >= 0 && uses() != usesAtFlush;
+    }
+
+    private long uses() {
+        return Objects.requireNonNull(WatchedConnection.of(connection())).uses();
     }
 
     /** Notes that a flush has ended and that the application continues, so that it may roll back to a savepoint. */
     void afterFlush() {
         unflushed = false;
+        usesAtFlush = -1;
         try {
             for (TouchedRows table : rows.values()) {
                 table.afterFlush();
@@ -216,6 +255,7 @@ final class TransactionRows implements TransactionObserver, SessionQueries {
         owners.clear();
         locations.clear();
         unflushed = false;
+        usesAtFlush = -1;
         session = null;
         author = null;
         reason = "";

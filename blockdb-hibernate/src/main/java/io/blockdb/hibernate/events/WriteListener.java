@@ -138,7 +138,12 @@ final class WriteListener
         SharedSessionContractImplementor session = Objects.requireNonNull(EventSessions.of(event));
         WeakReference<TransactionRows> known = transactions.get(session.getTransactionCoordinator());
         TransactionRows rows = known == null ? null : known.get();
-        if (rows != null && rows.hasUnflushedWrites() && !isFlushOfCommit()) {
+        if (rows == null || !rows.hasUnflushedWrites()) {
+            return;
+        }
+        if (!rows.mayHaveSavepoint()) {
+            rows.afterFlushWithoutSavepoint();
+        } else if (!isFlushOfCommit()) {
             rows.afterFlush();
         }
     }

@@ -9,7 +9,8 @@
  * collection. {@code TouchedRows} locks and reads the rows of one table, and {@code TouchedOwners} does so for a
  * collection table without a primary key. Just before the commit, {@code TransactionRows} inserts the changes into the
  * outbox, unless {@link io.blockdb.hibernate.events.RelayTables} finds that they belong to another tenant's tables.
- * {@code RowTrace} detects the writes of other transactions after a rollback to a savepoint.
+ * {@code RowTrace} detects the writes of other transactions after a rollback to a savepoint, and
+ * {@code WatchedConnection} spares that work in transactions that set none.
  */
 @NullMarked
 package io.blockdb.hibernate.events;

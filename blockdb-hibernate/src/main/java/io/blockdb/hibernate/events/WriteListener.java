@@ -218,6 +218,13 @@ final class WriteListener
         if (!mapping.ofEntity(name).isEmpty()) {
             inTransaction(event, name, step);
         }
+        if (mapping.untracked().contains(name) && warned.add(name)) {
+            LOG.log(
+                    Level.WARNING,
+                    "BlockDB does not record the writes of " + name
+                            + ", because its table belongs to a recorded collection."
+                            + " A later edit or reconciliation records a gap. Change the rows through the collection");
+        }
         if (!mapping.ownedBy(name).isEmpty() && EventSessions.of(event) instanceof StatelessSession) {
             warnOfUnrecorded("the collections of " + name, "a stateless session");
         }

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hibernate.MappingException;
 import org.hibernate.boot.Metadata;
@@ -105,14 +106,17 @@ final class MappingReader {
                 addCollectionTable(collection, chosenEntities.contains(collection.getOwner()));
             }
         }
-        metadata.getEntityBindings().forEach(this::requireNoCollectionTable);
         columns.requireAllMatched();
         return new RecordedMapping(
                 Stream.concat(entityTables.values().stream(), collectionTables.values().stream())
                         .toList(),
                 entities,
                 collections,
-                owned);
+                owned,
+                metadata.getEntityBindings().stream()
+                        .filter(this::mapsCollectionTable)
+                        .map(PersistentClass::getEntityName)
+                        .collect(Collectors.toUnmodifiableSet()));
     }
 
     /** Returns whether a {@code TenantSchemaMapper} is configured. Hibernate 6.6 lacks that feature and its getter. */
@@ -272,12 +276,8 @@ final class MappingReader {
         }
     }
 
-    private void requireNoCollectionTable(PersistentClass entity) {
-        for (Table table : tablesOf(entity)) {
-            if (collectionTables.containsKey(sqlOf(table))) {
-                throw shared(entity.getEntityName(), table);
-            }
-        }
+    private boolean mapsCollectionTable(PersistentClass entity) {
+        return tablesOf(entity).stream().anyMatch(table -> collectionTables.containsKey(sqlOf(table)));
     }
 
     /**
@@ -406,6 +406,7 @@ final class MappingReader {
                 subject,
                 "it shares the table " + columns.nameOf(table)
                         + " with another mapping, and one of them is a collection. Let only one write it, with mappedBy."
+                        + " If the other is an entity that is only queried, leave it out of blockdb.entities."
                         + " Or add the table to blockdb.exclude, and record neither");
     }
 

@@ -3,6 +3,7 @@ package io.blockdb.hibernate.mapping;
 import io.blockdb.hibernate.sql.RecordedTable;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.hibernate.boot.Metadata;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 
@@ -12,12 +13,14 @@ import org.hibernate.engine.spi.SessionFactoryImplementor;
  * @param entities maps each entity name to the entity's recorded tables, starting with its primary table
  * @param collections maps each collection role to the recorded tables that the collection writes to
  * @param owned maps each entity name to the recorded tables that any of the entity's collections write to
+ * @param untracked the names of the entities that map the table of a recorded collection, usually only to query it
  */
 public record RecordedMapping(
         List<RecordedTable> tables,
         Map<String, List<EntityTable>> entities,
         Map<String, List<CollectionTable>> collections,
-        Map<String, List<CollectionTable>> owned) {
+        Map<String, List<CollectionTable>> owned,
+        Set<String> untracked) {
 
     /**
      * Derives the recorded tables from Hibernate's metadata and the application's configuration.

@@ -71,14 +71,21 @@ final class ChangeReader<T> {
             Key key = listed.key();
             String name = new String(key.bytes(), UTF_8);
             StoredVersion version = source.completed(key, listed.version());
+            last = listed.position();
+            if (!source.selection().shows(key.bytes(), version)) {
+                continue;
+            }
             StoredVersion older = listed.older() == null ? null : source.completed(key, listed.older());
+            if (older != null && !source.selection().shows(key.bytes(), older)) {
+                // The changed fields would reveal the values of the hidden version.
+                older = null;
+            }
             changes.add(new ChangePage.Entry<>(
                     key.table(),
                     name,
                     version.after(older, value -> records.decode(name, value)),
                     commits.of(key, listed.position())));
             bytes += version.size() + (older == null ? 0 : older.size());
-            last = listed.position();
         }
         return new ChangePage<>(changes, warnings.sentences(), source == null ? null : cursors.encode(state()));
     }

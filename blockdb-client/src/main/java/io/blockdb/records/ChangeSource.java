@@ -56,7 +56,13 @@ final class ChangeSource<T> {
         }
     }
 
-    /** A change as it was listed. {@code older} is the version that it replaced, or null if there is none. */
+    /**
+     * One change on a page of the activity log or of a record's history. The activity log omits long values and
+     * verifies none, so pass both versions to {@link ChangeSource#completed} before returning them.
+     *
+     * @param version the version that the change wrote
+     * @param older the record's previous version, or null if there is none
+     */
     record Listed(
             Position position,
             Key key,

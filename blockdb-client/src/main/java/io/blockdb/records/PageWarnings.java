@@ -7,6 +7,7 @@ import io.blockdb.db.DiffTotals;
 import io.blockdb.db.RecordChange;
 import io.blockdb.db.find.JointAuthors;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Recording;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageWarnings {
     private static final String ERASED = "Rows may be missing: the owner of an erased value is unknown.";
+
+    /** Replaces the usual cause of a gap, which speaks of a replication log. An outbox reads no such log. */
+    private static final String UNRECORDED = "not every change in the SQL database was recorded";
 
     private final Backend ledger;
     private final Map<String, Set<TableName>> tablesBySentence = new LinkedHashMap<>();
@@ -49,7 +53,8 @@ final class PageWarnings {
         selections.stream()
                 .map(Selection::table)
                 .distinct()
-                .forEach(table -> ledger.gaps(table, from, to).forEach(gap -> add(table, gap)));
+                .forEach(table -> ledger.gaps(table, from, to)
+                        .forEach(gap -> add(table, gap.replace(Recording.Kind.GAP.cause(), UNRECORDED))));
     }
 
     /**

@@ -49,17 +49,21 @@ final class PastReader<T> {
         ReadCursor cursors = ReadCursor.of(selections);
         List<String> start = cursor == null || cursor.isEmpty() ? List.of("0", "") : cursors.decode(cursor, 2, 1);
         warnings.addGaps(selections, null, at);
+        List<String> tables = selections.stream()
+                .map(each -> each.records().table())
+                .distinct()
+                .toList();
         String after = start.get(1);
         for (int i = (int) Math.min(selections.size(), Long.parseLong(start.get(0))); i < selections.size(); i++) {
             if (!addRows(i, after)) {
                 List<String> last = List.of(
                         Integer.toString(lastSelection),
                         rows.get(rows.size() - 1).key());
-                return new PastState<>(rows, warnings.sentences(), cursors.encode(last));
+                return new PastState<>(tables, rows, warnings.sentences(), cursors.encode(last));
             }
             after = "";
         }
-        return new PastState<>(rows, warnings.sentences(), null);
+        return new PastState<>(tables, rows, warnings.sentences(), null);
     }
 
     /**
@@ -119,7 +123,7 @@ final class PastReader<T> {
         }
         StoredVersion version =
                 ledger.completed(new Key(selection.table().toString(), change.key()), StoredVersion.of(listed));
-        if (!selection.matches(change.key(), version.value())) {
+        if (!selection.matches(change.key(), version.value()) || !selection.shows(change.key(), version)) {
             return true;
         } else if (rows.size() == ROWS_MAX || bytes >= ChangeReader.PAGE_BYTES) {
             return false;

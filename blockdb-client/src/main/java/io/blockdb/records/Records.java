@@ -121,7 +121,7 @@ public final class Records<T> {
      * the page is full, so give the query a period if few changes match.
      */
     public ChangePage<T> changes(ChangeQuery query) {
-        return Selection.changes(List.of(new Selection<>(this, null, "", "")), query);
+        return Selection.changes(List.of(Selection.ofKey(this, null)), query);
     }
 
     /**

@@ -10,16 +10,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link RowSelection} together with the {@link Records} of its table. */
-record Selection<T>(Records<T> records, @Nullable String key, String where, String keyPart) {
+record Selection<T>(
+        Records<T> records,
+        @Nullable String key,
+        String where,
+        String keyPart,
+        RowSelection.@Nullable Visibility visibility) {
     static <T> List<Selection<T>> of(List<RowSelection> rows, Function<String, Records<T>> records) {
         return rows.stream()
-                .map(each -> new Selection<>(records.apply(each.table()), each.key(), each.where(), each.keyPart()))
+                .map(each -> new Selection<>(
+                        records.apply(each.table()), each.key(), each.where(), each.keyPart(), each.visibility()))
                 .toList();
     }
 
-    /** Selects one record. */
-    static <T> Selection<T> ofKey(Records<T> records, String key) {
-        return new Selection<>(records, key, "", "");
+    /** Selects one record, or all records if the key is null. */
+    static <T> Selection<T> ofKey(Records<T> records, @Nullable String key) {
+        return new Selection<>(records, key, "", "", null);
     }
 
     /** Returns one page of the changes of the selected records, which must be in one database. */
@@ -44,6 +50,13 @@ record Selection<T>(Records<T> records, @Nullable String key, String where, Stri
     boolean matches(byte[] recordKey, byte @Nullable [] value) {
         return where.isEmpty()
                 || new ChangeFilter(DiffQuery.of(table()).where(where), work -> {}).matches(recordKey, value);
+    }
+
+    /** Returns whether the reader may see a {@linkplain Backend#completed completed} version. */
+    boolean shows(byte[] recordKey, StoredVersion version) {
+        return visibility == null
+                || visibility.shows(
+                        version.time(), version.sequence(), version.deletion() || !matches(recordKey, version.value()));
     }
 
     /** Returns a string that differs for selections of different records. */

@@ -244,8 +244,17 @@ abstract class ChangesContract {
         write("ann", bills, "1", "{'n':3}");
         Function<Instant, List<String>> at = time -> bills.at("1", time).values("past");
         assertEquals(
+                "the tables of this state are [past], not 'psat'",
+                assertThrows(
+                                IllegalArgumentException.class,
+                                () -> bills.at("1", Instant.MAX).values("psat"))
+                        .getMessage());
+        assertEquals(
                 new PastState<>(
-                        List.of(new PastState.Row<>("past", "1", first.sequence(), first.value())), List.of(), null),
+                        List.of("past"),
+                        List.of(new PastState.Row<>("past", "1", first.sequence(), first.value())),
+                        List.of(),
+                        null),
                 bills.at("1", first.time()));
         assertEquals(List.of(), at.apply(first.time().minusNanos(1)));
         assertEquals(List.of(first.value()), at.apply(deleted.time().minusNanos(1)));
@@ -313,7 +322,9 @@ abstract class ChangesContract {
         ChangePage<String> owned = ledger.changes(rows, name -> parts, ALL);
         assertEquals(List.of("1 bob"), lines(owned));
         assertEquals(warning, owned.warnings());
-        assertEquals(new PastState<>(List.of(), warning, null), ledger.at(rows, name -> parts, first.time(), null));
+        assertEquals(
+                new PastState<>(List.of("erased"), List.of(), warning, null),
+                ledger.at(rows, name -> parts, first.time(), null));
     }
 
     @Test
@@ -399,7 +410,10 @@ abstract class ChangesContract {
         List<String> warnings = bills.changes(ALL).warnings();
         assertEquals(1, warnings.size(), warnings::toString);
         assertTrue(
-                warnings.get(0).matches("Table gapped: Changes may be missing from .* has a gap."), warnings::toString);
+                warnings.get(0)
+                        .matches(
+                                "Table gapped: Changes may be missing from .*: not every change in the SQL database was recorded."),
+                warnings::toString);
         assertEquals(warnings, bills.changes("1", ALL).warnings());
         assertEquals(warnings, bills.at("1", Instant.MAX).warnings());
         assertEquals(

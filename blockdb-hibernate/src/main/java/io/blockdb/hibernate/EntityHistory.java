@@ -24,7 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -325,7 +324,8 @@ public final class EntityHistory implements AutoCloseable {
      * <p>No index leads to a collection's rows, so the ledger is scanned backwards until the page is full. In a large
      * ledger, give the query a period.
      *
-     * <p>If Hibernate's tenant resolver names another tenant than the entity's {@code @TenantId}, the page is empty.
+     * <p>With a {@code @TenantId} and a tenant resolver, the page has only the changes that were made while the entity
+     * belonged to the resolver's tenant.
      *
      * @param type the entity's class. The tables of its subclasses are included
      * @param id the entity's id, or the key of its record as a string
@@ -333,9 +333,10 @@ public final class EntityHistory implements AutoCloseable {
      * @throws LedgerException if the ledger fails. The first query for a class also needs the SQL database
      */
     public ChangePage<Map<String, @Nullable Object>> changes(Class<?> type, Object id, ChangeQuery query) {
-        return select(type, id)
-                .map(rows -> parts().ledger().changes(rows, this::records, query))
-                .orElseGet(() -> new ChangePage<>(List.of(), List.of(), null));
+        List<RowSelection> rows = select(type, id);
+        return rows.isEmpty()
+                ? new ChangePage<>(List.of(), List.of(), null)
+                : parts().ledger().changes(rows, this::records, query);
     }
 
     /** Returns the first page of {@linkplain #at(Class, Object, Instant, String) an entity as it was at a time}. */
@@ -354,21 +355,26 @@ public final class EntityHistory implements AutoCloseable {
      */
     public PastState<Map<String, @Nullable Object>> at(
             Class<?> type, Object id, Instant time, @Nullable String cursor) {
-        return select(type, id)
-                .map(rows -> parts().ledger().at(rows, this::records, time, cursor))
-                .orElseGet(() -> new PastState<>(List.of(), List.of(), null));
+        List<RowSelection> rows = select(type, id);
+        return rows.isEmpty()
+                ? new PastState<>(selectionsOf(type).tableNames(), List.of(), List.of(), null)
+                : parts().ledger().at(rows, this::records, time, cursor);
     }
 
-    /** Returns the selections of an entity, or an empty optional if it does not belong to the thread's tenant. */
-    private Optional<List<RowSelection>> select(Class<?> type, Object id) {
+    /** Returns the selections of an entity, or an empty list if the thread's tenant has never owned its id. */
+    private List<RowSelection> select(Class<?> type, Object id) {
+        EntitySelections known = selectionsOf(type);
+        return known.visible(known.select(Objects.requireNonNull(id, "id")), this::records);
+    }
+
+    private EntitySelections selectionsOf(Class<?> type) {
         EntitySelections known = selections.get(type);
         if (known == null) {
             known = EntitySelections.of(
                     parts().recorder().mapping(), type, parts().outbox().rows());
             selections.put(type, known);
         }
-        List<RowSelection> rows = known.select(Objects.requireNonNull(id, "id"));
-        return known.isVisible(rows, this::records) ? Optional.of(rows) : Optional.empty();
+        return known;
     }
 
     /**

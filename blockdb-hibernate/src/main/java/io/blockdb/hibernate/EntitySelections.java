@@ -8,18 +8,16 @@ import io.blockdb.hibernate.mapping.RecordedMapping;
 import io.blockdb.hibernate.sql.Queries;
 import io.blockdb.hibernate.sql.TableReader;
 import io.blockdb.records.Records;
-import io.blockdb.records.Version;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,28 +80,27 @@ record EntitySelections(EntityLayout layout, List<Table> tables) {
     }
 
     /**
-     * Returns whether the calling thread's tenant may read an entity's history, as Hibernate would let it find the
-     * entity. The newest versions of the entity's record decide, because the row may have been deleted. If none of them
-     * is readable, the tenant is unknown, and the result is false.
+     * Restricts an entity's selections to the versions that belong to the calling thread's tenant. The result is empty
+     * if that tenant has never owned the entity's id.
      */
-    boolean isVisible(List<RowSelection> selections, Function<String, Records<Map<String, @Nullable Object>>> records) {
+    List<RowSelection> visible(
+            List<RowSelection> selections, Function<String, Records<Map<String, @Nullable Object>>> records) {
         EntityLayout.Tenant tenant = layout.currentTenant().orElse(null);
         if (tenant == null) {
-            return true;
+            return selections;
         }
-        Set<String> owners = new HashSet<>();
-        for (RowSelection selection : selections) {
-            String key = selection.key();
-            if (key != null && tenant.tables().contains(selection.table())) {
-                records.apply(selection.table()).history(key).versions().stream()
-                        .map(Version::value)
-                        .filter(Objects::nonNull)
-                        .map(row -> row.get(tenant.column()))
-                        .filter(Objects::nonNull)
-                        .forEach(owner -> owners.add(owner.toString()));
-            }
-        }
-        return tenant.id() != null && owners.equals(Set.of(tenant.id().toString()));
+        TenantPeriods periods = new TenantPeriods(tenant, selections, records);
+        return periods.hasOwnPeriod()
+                ? selections.stream().map(each -> each.restricted(periods)).toList()
+                : List.of();
+    }
+
+    /** Returns the names of the entity's ledger tables, in the order of its selections. */
+    List<String> tableNames() {
+        return Stream.concat(tables.stream().filter(Table::isKeyedById), tables.stream())
+                .map(Table::name)
+                .distinct()
+                .toList();
     }
 
     /** Returns the string form of each component of an id, or of the id that a record key stands for. */

@@ -8,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.hibernate.EntityQueriesTest.Member;
+import io.blockdb.hibernate.EntityQueriesTest.Team;
 import io.blockdb.hibernate.Shop.Article;
 import io.blockdb.hibernate.Shop.Invoice;
+import io.blockdb.records.ChangeQuery;
 import io.blockdb.records.LedgerException;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
@@ -213,6 +216,39 @@ abstract class DatabaseContract extends SavepointContract {
                 List.of("ann: name=[a, b] post=0", "bob: name=[b]", "cid: name=[b, c]"), app.changes("topic", "0"));
         assertEquals(List.of("ann: name=x post=0", "bob: DELETED"), app.changes("reader", "0/x"));
         app.assertWhole("post", "topic", "reader");
+    }
+
+    @Test
+    void anEntitysQueriesMatchItsCollectionsByAUuidAndByAString() {
+        app.boot(List.of(Member.class, Team.class)).load();
+        Member member = new Member();
+        app.as("ann", entities -> {
+            Team team = new Team();
+            team.name = "a/b 100%";
+            entities.persist(team);
+            member.teams.add(team);
+            entities.persist(member);
+            entities.persist(new Member());
+        });
+        app.awaitRelay();
+        Instant joined = app.history
+                .changes(Member.class, member.id)
+                .changes()
+                .get(0)
+                .version()
+                .time();
+        app.as("bob", entities -> entities.find(Member.class, member.id).teams.clear());
+        app.awaitRelay();
+
+        ChangeQuery ofBob = ChangeQuery.all().by("bob");
+        var removal = app.history.records("membership").changes(ofBob).changes();
+        assertEquals(1, removal.size());
+        assertEquals(
+                removal, app.history.changes(Member.class, member.id, ofBob).changes());
+        assertEquals(removal, app.history.changes(Team.class, "a/b 100%", ofBob).changes());
+        assertEquals(2, app.history.at(Member.class, member.id, joined).rows().size());
+        assertEquals(
+                1, app.history.at(Member.class, member.id, Instant.MAX).rows().size());
     }
 
     @Test

@@ -48,7 +48,7 @@ public final class EntityLayout {
     /**
      * The tenant to which Hibernate restricts the calling thread.
      *
-     * @param tables the names of the entity's own tables
+     * @param tables the names of the entity's own tables that have the column
      * @param column the column of the entity's {@code @TenantId}
      * @param id null if the thread has no tenant
      */
@@ -167,11 +167,14 @@ public final class EntityLayout {
             return Optional.empty();
         }
         String column = columns.get(0);
-        if (ownParts().noneMatch(part -> part.table().columns().containsKey(column))) {
+        Set<String> tables = ownParts()
+                .filter(part -> part.table().columns().containsKey(column))
+                .map(part -> part.table().name())
+                .collect(Collectors.toSet());
+        if (tables.isEmpty()) {
             throw new IllegalStateException("cannot tell which tenant may read the history of " + entity.getEntityName()
                     + ", because its column " + column + " is not recorded: remove it from blockdb.exclude");
         }
-        Set<String> tables = ownParts().map(part -> part.table().name()).collect(Collectors.toSet());
         return Optional.of(new Tenant(tables, column, id));
     }
 

@@ -71,6 +71,9 @@ public record StoredIndex(
         }
         LedgerPoint reached = version.reached();
         long expected = reached == null ? 0 : reached.entries();
+        if (version.files().isEmpty() && expected > 0) {
+            return "it was discarded when an SSTable was found to be damaged"; // See IndexVersion.givenUp.
+        }
         return entryCount == expected ? null : "its SSTables hold " + entryCount + " entries, expected " + expected;
     }
 

@@ -407,7 +407,7 @@ public final class DatabaseRepair {
             } else if (file.equals(TableSpansFile.PATH)) {
                 quarantine.keep(file, findings.getOrDefault(file, ""));
                 delete(file);
-                steps.add(new RepairReport.Step(file, "moved to quarantine; the next flush writes it again"));
+                reportReplaced(file, quarantine, "the next flush writes it again");
             } else if (isDerived(file)) {
                 corrupt.add(file);
             }
@@ -463,22 +463,23 @@ public final class DatabaseRepair {
         }
         if (index) {
             delete(manifest);
-            corrupt.stream().filter(file -> file.startsWith(INDEX)).forEach(this::rebuilt);
             for (String file : corrupt) {
-                if (file.startsWith(INDEX)) {
+                if (file.startsWith(INDEX) && !isInIndexSubdirectory(file)) {
+                    reportReplaced(file, quarantine, "the index was rebuilt from the ledger");
                     delete(file);
                 }
             }
         }
-        discardTree(corrupt, all);
+        discardTree(corrupt, quarantine, all);
         return true;
     }
 
-    private void rebuilt(String file) {
-        steps.add(new RepairReport.Step(file, "moved to quarantine; the index was rebuilt from the ledger"));
+    private void reportReplaced(String file, Quarantine quarantine, String replacement) {
+        String fate = quarantine.holds(file) ? "moved to quarantine" : "was missing";
+        steps.add(new RepairReport.Step(file, fate + "; " + replacement));
     }
 
-    private void discardTree(List<String> corrupt, boolean all) throws IOException {
+    private void discardTree(List<String> corrupt, Quarantine quarantine, boolean all) throws IOException {
         boolean tree = all || corrupt.stream().anyMatch(file -> file.startsWith(TREE));
         Path directory = root.resolve(TREE);
         if (!tree || !fileSystem.exists(directory)) {
@@ -487,7 +488,7 @@ public final class DatabaseRepair {
         deleteBelow(directory);
         for (String file : corrupt) {
             if (file.startsWith(TREE)) {
-                steps.add(new RepairReport.Step(file, "moved to quarantine; the tree was rebuilt from the ledger"));
+                reportReplaced(file, quarantine, "the tree was rebuilt from the ledger");
             }
         }
     }

@@ -112,6 +112,11 @@ final class Quarantine {
         kept.put(file, why);
     }
 
+    /** Returns whether {@link #keep} has found a file, and put it into the quarantine. */
+    boolean holds(String file) {
+        return kept.containsKey(file);
+    }
+
     /**
      * Writes {@code REPORT.json}, replacing any earlier version.
      *

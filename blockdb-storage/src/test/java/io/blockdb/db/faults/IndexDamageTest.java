@@ -12,12 +12,14 @@ import io.blockdb.db.VerifyReport;
 import io.blockdb.db.fixtures.Workload;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.manifest.Manifest;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -144,6 +146,13 @@ class IndexDamageTest {
         Path cut = INDEX.resolve(files(".sst").get(0));
         disk.truncate(cut, disk.content(cut).length - 1);
         assertRebuilt("another length");
+    }
+
+    @Test
+    void discardedIndexIsRebuilt() throws IOException {
+        Manifest.write(
+                disk, INDEX, Objects.requireNonNull(Manifest.read(disk, INDEX)).givenUp());
+        assertRebuilt("an SSTable was found to be damaged");
     }
 
     @Test

@@ -161,6 +161,16 @@ class RepairTest {
     }
 
     @Test
+    void missingSstableIsNotSaidToBeInQuarantine() throws IOException {
+        String sstable = "index/" + files.list(Workload.ROOT.resolve("index")).get(0);
+        files.delete(Workload.ROOT.resolve(sstable));
+        assertEquals(
+                List.of(new RepairReport.Step(sstable, "was missing; the index was rebuilt from the ledger")),
+                repair(files, findings(sstable), false).steps());
+        checkWhole(files);
+    }
+
+    @Test
     @Tag("gate")
     void anyBlockIsRepairedFromACopy() throws IOException {
         for (int height = 0; height < frames.size(); height++) {

@@ -52,13 +52,13 @@ public final class DictionaryTrainer {
     private static final int NUMBER_LENGTH_MIN = 4;
 
     /** The token that no phrase crosses. */
-    private static final int BARRIER = END;
+    private static final char BARRIER = END;
 
     /** The bytes that each token stands for. */
     private final List<byte[]> texts = new ArrayList<>();
 
     /** The samples, each followed by a {@link #BARRIER}. The first {@link #length} elements are valid. */
-    private final int[] tokens;
+    private final char[] tokens;
 
     private int length;
 
@@ -66,12 +66,12 @@ public final class DictionaryTrainer {
         for (int token = 0; token <= BARRIER; token++) {
             texts.add(new byte[] {(byte) token});
         }
-        tokens = new int[samples.stream().mapToInt(each -> 2 * each.length + 1).sum()];
+        tokens = new char[samples.stream().mapToInt(each -> 2 * each.length + 1).sum()];
         samples.forEach(this::append);
     }
 
     /**
-     * Trains a dictionary. About 100 KB of samples are enough, and need a few MB of memory.
+     * Trains a dictionary. About 100 KB of samples are enough, and need up to 3 MB of memory.
      *
      * @throws CorruptionException if the result is not a valid dictionary, which would be a bug
      */
@@ -98,11 +98,11 @@ public final class DictionaryTrainer {
             if (end - at >= NUMBER_LENGTH_MIN) {
                 tokens[length++] = BARRIER;
                 while (at < end) {
-                    tokens[length++] = sample[at++];
+                    tokens[length++] = (char) sample[at++];
                 }
                 tokens[length++] = BARRIER;
             } else {
-                tokens[length++] = sample[at++] & 0xff;
+                tokens[length++] = (char) (sample[at++] & 0xff);
             }
         }
         tokens[length++] = BARRIER;
@@ -137,11 +137,10 @@ public final class DictionaryTrainer {
                 pairCounts[slot] = 0;
             }
         }
-        int[] newTokens = new int[pairCounts.length];
-        for (int slot = 0; slot < pairCounts.length && texts.size() < TOKENS_MAX; slot++) {
-            if (pairCounts[slot] > ROUND_FRACTION * highest) {
-                newTokens[slot] = newToken(texts.get(pairs.left(slot)), texts.get(pairs.right(slot)));
-            }
+        int[] newTokens = pairCounts; // Overwritten in place, because it is the largest array.
+        for (int slot = 0; slot < pairCounts.length; slot++) {
+            boolean joins = pairCounts[slot] > ROUND_FRACTION * highest && texts.size() < TOKENS_MAX;
+            newTokens[slot] = joins ? newToken(texts.get(pairs.left(slot)), texts.get(pairs.right(slot))) : 0;
         }
         replacePairs(pairs, newTokens);
         return texts.size() > tokenCounts.length;
@@ -170,7 +169,7 @@ public final class DictionaryTrainer {
         int kept = 0;
         for (int at = 0; at < length; ) {
             int joined = at + 1 < length ? newTokens[pairs.slotOf(tokens[at], tokens[at + 1])] : 0;
-            tokens[kept++] = joined == 0 ? tokens[at] : joined;
+            tokens[kept++] = joined == 0 ? tokens[at] : (char) joined;
             at += joined == 0 ? 1 : 2;
         }
         length = kept;

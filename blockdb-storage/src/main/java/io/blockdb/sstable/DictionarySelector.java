@@ -153,11 +153,12 @@ final class DictionarySelector {
     /** Trains a dictionary, and returns whether it has become the choice. */
     private boolean train() {
         try {
-            Dictionary dictionary = coding.encoders.train(sample.subList(0, lastQuarter()));
+            Dictionary dictionary = coding.train(sample.subList(0, lastQuarter()));
             DictionaryEncoder encoder = new DictionaryEncoder(dictionary);
             int permille = permille(encoder);
             return consider(new Choice(DictionaryId.of(table, dictionary.toBytes(), permille), encoder, permille));
-        } catch (CorruptionException | RuntimeException e) {
+        } catch (CorruptionException | RuntimeException | OutOfMemoryError e) {
+            // In a full heap, the flush that would free a memtable must not depend on the trainer's arrays.
             coding.failed("training a dictionary for table " + table + " failed", e);
             return false;
         }

@@ -34,6 +34,9 @@ public final class IndexCoding {
     /** The number of entries that a table waits after a training that gained nothing, so that others get their turn. */
     private static final long ENTRIES_BEFORE_RETRY = 20 * ENTRIES_PER_TRAINING;
 
+    /** Held during a training, so that its memory is needed only once, however many databases the process has. */
+    private static final Object TRAINING = new Object();
+
     /** Finds the SSTables in which a table's newest dictionaries are. */
     @FunctionalInterface
     public interface NewestFiles {
@@ -100,6 +103,13 @@ public final class IndexCoding {
         }
         credit -= ENTRIES_PER_TRAINING;
         return true;
+    }
+
+    /** Trains a dictionary, after any other training in this process has ended. */
+    Dictionary train(List<byte[]> samples) throws CorruptionException {
+        synchronized (TRAINING) {
+            return encoders.train(samples);
+        }
     }
 
     /** Records that a training has not given a table a better dictionary. */

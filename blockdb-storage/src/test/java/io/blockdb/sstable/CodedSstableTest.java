@@ -29,6 +29,8 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** SSTables of version 2: when they get dictionaries, that they read as their input, and what a faulty encoder does. */
 @Tag("gate")
@@ -316,11 +318,15 @@ final class CodedSstableTest {
         assertEquals(1, flush(events(0)).dictionaries().size());
     }
 
-    @Test
-    void aFailedTrainingLeavesTheValuesPlain() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFailedTrainingLeavesTheValuesPlain(boolean outOfMemory) throws IOException {
         coding = new IndexCoding(new IndexCoding.Encoders() {
             @Override
             Dictionary train(List<byte[]> samples) {
+                if (outOfMemory) {
+                    throw new OutOfMemoryError("injected");
+                }
                 throw new IllegalStateException("injected");
             }
         });

@@ -102,7 +102,7 @@ install_programs() {
     micromamba create -q -y -p "$work/programs" -f .ci/environment.yml
     micromamba create -q -y -p "$work/python" -f clients/python/environment.yml
     wait "$debian"
-    npm ci --ignore-scripts --prefer-offline --no-audit --no-fund
+    npm ci --ignore-scripts --no-audit --no-fund
 }
 
 # with_python COMMAND...: with the Python that has the packages of the client.

@@ -229,6 +229,11 @@ public final class MemoryFileSystem implements FileSystem {
         capacity = tree.used() + bytes;
     }
 
+    /** Sets the size of the disk in bytes. A file with several names takes its space once. */
+    public synchronized void setCapacity(long bytes) {
+        capacity = bytes;
+    }
+
     /** Sets whether files can have several names. Initially they can. */
     public synchronized void setLinkable(boolean can) {
         linkable = can;

@@ -87,27 +87,9 @@ class ThinCopyTest {
         return scene.options(files).withSegmentSize(segmentSize).withDiskReserve(0);
     }
 
-    /** Gives a disk the capacity, less what it holds already. */
-    private MemoryFileSystem limited(MemoryFileSystem files) throws IOException {
-        long used = 0;
-        for (Path root : List.of(MEMBER, RESTORED)) {
-            used += files.exists(root) ? bytesIn(files, root) : 0;
-        }
-        files.setUsableSpace(capacity - used);
+    private MemoryFileSystem limited(MemoryFileSystem files) {
+        files.setCapacity(capacity);
         return files;
-    }
-
-    private static long bytesIn(MemoryFileSystem files, Path path) throws IOException {
-        if (!files.isDirectory(path)) {
-            return files.size(path);
-        }
-        long sum = 0;
-        for (String name : files.list(path)) {
-            // The old file of a segment is a second name of it until the rename.
-            boolean isLink = name.endsWith("-old") && files.exists(path.resolve(name.replace("-old", "-thin")));
-            sum += isLink ? 0 : bytesIn(files, path.resolve(name));
-        }
-        return sum;
     }
 
     /** Copies what a member lacks, as a transfer between members does. */

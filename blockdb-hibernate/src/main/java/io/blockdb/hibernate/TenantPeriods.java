@@ -68,7 +68,10 @@ final class TenantPeriods implements RowSelection.Visibility {
     /** The result of {@link #newestSequences} before {@link #periods} were read. */
     private List<Long> sequences = List.of();
 
-    /** The position up to which {@link #periods} are known to be complete. */
+    /**
+     * The newest version that {@link #shows} has judged. A newer one may have been written after {@link #periods} were
+     * read, so it makes that method check whether they are still current.
+     */
     private Position checked = Position.FIRST;
 
     TenantPeriods(

@@ -129,8 +129,19 @@ abstract class SavepointContract extends ValueContract {
     /** Sets a savepoint in one of the ways that an application has, and returns the rollback to it. */
     private static Runnable savepoint(EntityManager entities, String way) {
         Session session = entities.unwrap(Session.class);
-        if (way.equals("JDBC")) {
-            Savepoint savepoint = session.doReturningWork(Connection::setSavepoint);
+        if (way.startsWith("JDBC")) {
+            Savepoint savepoint = session.doReturningWork(connection -> {
+                try (PreparedStatement query = connection.prepareStatement("SELECT 1")) {
+                    Connection used = switch (way) {
+                        case "JDBC of a query" -> query.getConnection();
+                        case "JDBC of the driver's query" ->
+                            query.unwrap(Statement.class).getConnection();
+                        case "JDBC of the metadata" -> connection.getMetaData().getConnection();
+                        default -> connection;
+                    };
+                    return used.setSavepoint();
+                }
+            });
             return () -> session.doWork(connection -> connection.rollback(savepoint));
         }
         Consumer<String> execute = sql -> session.doWork(connection -> {
@@ -150,7 +161,17 @@ abstract class SavepointContract extends ValueContract {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"JDBC", "statement", "comment", "driver", "unpooled"})
+    @ValueSource(
+            strings = {
+                "JDBC",
+                "JDBC of a query",
+                "JDBC of the driver's query",
+                "JDBC of the metadata",
+                "statement",
+                "comment",
+                "driver",
+                "unpooled"
+            })
     void aSavepointIsNoticedHoweverItIsSet(String way) throws Throwable {
         app.boot(Shop.ENTITIES).load();
         app.as("ann", entities -> entities.persist(new Invoice(1, "Acme")));

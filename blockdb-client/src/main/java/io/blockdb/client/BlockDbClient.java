@@ -932,5 +932,6 @@ public final class BlockDbClient implements AutoCloseable {
     public void close() {
         List.copyOf(watches).forEach(Watch::close);
         runner.close();
+        writes.close();
     }
 }

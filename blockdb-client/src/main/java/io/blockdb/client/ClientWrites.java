@@ -1,8 +1,8 @@
 package io.blockdb.client;
 
 import io.blockdb.base.Author;
-import io.blockdb.base.DaemonThreads;
 import io.blockdb.base.LedgerId;
+import io.blockdb.client.trust.TransactionLocator;
 import io.blockdb.client.trust.TrustedDatabase;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.ApiCall;
@@ -18,9 +18,6 @@ import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -37,13 +34,7 @@ final class ClientWrites {
     private final @Nullable LedgerId ledger;
     private final @Nullable TrustedDatabase trusted;
     private final IdempotentWriter writer = new IdempotentWriter();
-
-    /**
-     * Runs the requests of {@link TrustedDatabase#shortenBacklog}. A write waits for its request, which bounds the
-     * queue. Idle threads end, so the pool needs no shutdown.
-     */
-    private final ThreadPoolExecutor locators = new ThreadPoolExecutor(
-            8, 8, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), DaemonThreads.named("blockdb-client-bundles"));
+    private final TransactionLocator locator = new TransactionLocator();
 
     /**
      * The ledgers known to belong to the client's database: those of its keys, or all those in the shard layout once
@@ -61,7 +52,11 @@ final class ClientWrites {
         this.ledger = keys == null ? null : keys.ledgers().get(0);
         this.knownLedgers = keys == null ? List.of() : keys.ledgers();
         this.trusted = trusted;
-        locators.allowCoreThreadTimeOut(true);
+    }
+
+    /** Ends the background requests. The caller has already closed the {@link ClientCallExecutor}. */
+    void close() {
+        locator.close();
     }
 
     /**
@@ -122,8 +117,10 @@ final class ClientWrites {
             return CompletableFuture.completedFuture(commit);
         }
         trusted.wrote(commit);
-        CompletableFuture<?> shortened = trusted.shortenBacklog(locators);
-        return shortened.thenCompose(done -> checkRelated(commit.ledgerId())).handle((unused, failure) -> {
+        Runnable request = trusted.takeOverdueRequest();
+        CompletableFuture<?> queued =
+                request == null ? CompletableFuture.completedFuture(true) : locator.submit(request);
+        return queued.thenCompose(done -> checkRelated(commit.ledgerId())).handle((unused, failure) -> {
             if (failure != null && Task.cause(failure) instanceof UnprovedException foreign) {
                 throw foreign;
             }

@@ -28,7 +28,9 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -203,13 +205,23 @@ class ShardedClientTest {
     }
 
     @Test
-    void aLongBacklogOfTransactionsIsShortenedWithoutForgettingOne() throws Exception {
+    void aLongBacklogOfTransactionsIsShortenedInTheBackgroundWithoutForgettingOne() throws Exception {
         client.createTable(new Table("backlog", Table.Policy.VERSIONED, false));
         client.setProved("backlog", true);
         List<ProvedPage> before = new ArrayList<>();
         client.proved()
                 .pages(StateQuestion.prefix(TableName.of("backlog"), new byte[0]))
                 .forEach(before::add);
+        CountDownLatch requested = new CountDownLatch(1);
+        CountDownLatch available = new CountDownLatch(1);
+        AtomicBoolean withheld = new AtomicBoolean(true);
+        front.doing((request, self) -> {
+            if (request.method().equals("GET") && request.path().startsWith("/api/v1/tx/")) {
+                requested.countDown();
+                withheld.compareAndSet(true, available.await(10, TimeUnit.SECONDS));
+            }
+            return self.passOn(request);
+        });
         int home = writeBoth("backlog").ledgerId().equals(layout.ledger(0)) ? 0 : 1;
         for (int i = 0; i < 100; i++) {
             try (Transaction later = client.begin()) {
@@ -217,7 +229,9 @@ class ShardedClientTest {
                 assertNotNull(later.commit().orElseThrow().transaction());
             }
         }
-        assertTrue(front.count("GET", "/api/v1/tx/") > 0, "the last write fetches a bundle");
+        assertTrue(requested.await(1, TimeUnit.MINUTES), "the last write requests a bundle");
+        assertTrue(withheld.get(), "the last write returns without that bundle");
+        available.countDown();
 
         Front.Reply old = Front.Reply.json(200, before.get(1 - home).proof().toJson());
         front.doing((request, self) -> request.path().contains("/state/") ? old : self.passOn(request));

@@ -67,6 +67,11 @@ public final class CrossShardWrites {
         return List.copyOf(unlocated);
     }
 
+    /** Returns whether a transaction is still unlocated. */
+    synchronized boolean contains(String transaction) {
+        return unlocated.contains(transaction);
+    }
+
     synchronized void located(String transaction) {
         unlocated.remove(transaction);
         recent.remove(transaction);

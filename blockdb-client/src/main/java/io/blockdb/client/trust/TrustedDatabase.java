@@ -32,9 +32,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -442,16 +440,22 @@ public final class TrustedDatabase {
     }
 
     /**
-     * Locates the oldest transaction if many are waiting for a proved read, so that a client that only writes keeps a
-     * short backlog. The future never fails: a transaction that cannot be located is left to the next proved read.
-     *
-     * @param executor runs the blocking requests
+     * Returns a blocking request that locates the oldest transaction, or null unless many are waiting for a proved
+     * read. A client that only writes runs these requests to keep its backlog short.
      */
-    public CompletableFuture<?> shortenBacklog(Executor executor) {
+    public @Nullable Runnable takeOverdueRequest() {
         String overdue = crossShardWrites.takeOverdue();
-        return overdue == null
-                ? CompletableFuture.completedFuture(true)
-                : CompletableFuture.runAsync(() -> locate(overdue), executor).handle((done, failure) -> true);
+        return overdue == null ? null : () -> tryToLocate(overdue);
+    }
+
+    private void tryToLocate(String transaction) {
+        try {
+            if (crossShardWrites.contains(transaction)) {
+                locate(transaction);
+            }
+        } catch (RuntimeException e) {
+            // The transaction stays in the backlog, so the next proved read tries again, and reports the failure.
+        }
     }
 
     private void locate(String transaction) {

@@ -1,5 +1,6 @@
 package io.blockdb.sstable;
 
+import static io.blockdb.testing.Await.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -20,11 +21,15 @@ import io.blockdb.memory.CachePool;
 import io.blockdb.sstable.Oracle.At;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -332,6 +337,32 @@ final class CodedSstableTest {
         });
         assertEquals(List.of(), flush(events(0)).dictionaries());
         assertEquals(1, coding.failures());
+    }
+
+    @Test
+    void aTrainingWaitsForThatOfAnotherDatabase() throws Exception {
+        IndexCoding otherDatabase = new IndexCoding();
+        FutureTask<Dictionary> otherTraining = new FutureTask<>(() -> otherDatabase.train(List.of(new byte[100])));
+        Thread other = new Thread(otherTraining);
+        AtomicBoolean waited = new AtomicBoolean();
+        coding = new IndexCoding(new IndexCoding.Encoders() {
+            @Override
+            Dictionary train(List<byte[]> samples) throws CorruptionException {
+                other.start();
+                await("the other training waits or ends", () -> waitsForThisThread(other) || otherTraining.isDone());
+                Dictionary dictionary = super.train(samples);
+                waited.set(!otherTraining.isDone());
+                return dictionary;
+            }
+        });
+        assertEquals(1, flush(events(0)).dictionaries().size());
+        assertTrue(waited.get(), "two dictionaries were trained at the same time");
+        assertNotNull(otherTraining.get());
+    }
+
+    private static boolean waitsForThisThread(Thread thread) {
+        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+        return info != null && info.getLockOwnerId() == Thread.currentThread().getId();
     }
 
     @Test

@@ -38,6 +38,10 @@ record NodeReplicas(Node node) implements OwnReplicas {
         List<Long> blocks = new ArrayList<>();
         for (int shard = 0; shard < shardCount(); shard++) {
             BlockDb replica = held(shard);
+            if (replica != null && !replica.engine().isWhole()) {
+                throw new IOException("the ledger is corrupt, and may have writes after the corruption that the backup"
+                        + " lacks. Run 'blockdb-cli verify' on the data directory");
+            }
             long applied = replica == null ? 0 : replica.engine().publishedBlocks();
             blocks.add(shards == null ? applied : Math.max(applied, shards.all().committedHeight(shard) + 1));
         }

@@ -14,7 +14,11 @@ import java.util.List;
  * <p>Thread-safe.
  */
 interface OwnReplicas {
-    /** Returns, by shard, a block count that includes every write that this server has acknowledged. */
+    /**
+     * Returns, by shard, a block count that includes every write that this server has acknowledged.
+     *
+     * @throws IOException if that count is unknown, as when a ledger is served only up to its corruption
+     */
     List<Long> acknowledgedBlocks() throws IOException;
 
     /** Returns the ledgers of the shards of which this server has a replica. */

@@ -1,6 +1,7 @@
 package io.blockdb.server.backup;
 
 import static io.blockdb.testing.Await.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -45,5 +46,28 @@ class OwedUploadTest {
             await("writes are accepted", () -> put(server, "second") == 201);
             assertTrue(Files.readString(status).contains("upload_owed=true"));
         }
+    }
+
+    @Test
+    void theUploadStaysOwedIfCorruptionHidesTheLastWrites(@TempDir Path temp) throws IOException {
+        Path directory = temp.resolve("db");
+        Map<String, String> settings = Map.of(
+                "backup.url", Files.createDirectory(temp.resolve("backup")).toString());
+        try (RunningServer server = new RunningServer(directory, settings)) {
+            assertEquals(201, put(server, "uploaded"));
+        }
+        try (RunningServer withoutBackup = new RunningServer(directory, Map.of())) {
+            assertEquals(201, put(withoutBackup, "corrupted"));
+            assertEquals(201, put(withoutBackup, "hidden"));
+        }
+        Path segment = directory.resolve("ledger/0000000001.seg");
+        Files.writeString(segment, Files.readString(segment, ISO_8859_1).replace("corrupted", "CORRUPTED"), ISO_8859_1);
+
+        // The backup has every block that this server can read.
+        try (RunningServer server = new RunningServer(directory, settings)) {
+            assertEquals(503, put(server, "rejected"));
+        }
+        assertTrue(
+                Files.readString(directory.resolve(DataDirectory.BACKUP_STATUS)).contains("upload_owed=true"));
     }
 }

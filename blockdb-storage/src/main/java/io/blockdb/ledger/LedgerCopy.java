@@ -140,7 +140,8 @@ public final class LedgerCopy {
      *
      * @param from the point up to which an earlier run has copied the ledger; the genesis point for an empty target
      * @param through the point up to which to copy, which must be synced in the source
-     * @throws DivergedException if the target's blocks differ from the source's
+     * @throws DivergedException if the target's blocks differ from the source's, or were copied from other files and
+     *     so cannot be continued with the source's bytes
      * @throws CorruptionException if the source is corrupt, or the copy cannot be read back
      * @throws DiskFullException if the disk has too little free space
      */
@@ -492,6 +493,9 @@ public final class LedgerCopy {
             Segment segment, Path existing, long prefixLength, long length, Path temporary, LongConsumer read)
             throws IOException {
         long kept = prefixLength > SegmentFormat.HEADER_LENGTH && fileSystem.exists(existing) ? prefixLength : 0;
+        if (kept > 0) {
+            checkSameFile(segment, existing);
+        }
         boolean compact = kept == 0 && segment.file().isRewritten() && length == segment.size();
         long needed = compact ? fileSystem.size(segment.path()) : length;
         long usable = fileSystem.usableSpace(target, diskReserve + needed);
@@ -545,6 +549,18 @@ public final class LedgerCopy {
                 .blockEndingAt(point.place().offset());
         if (block == null || !block.pointBehind().equals(point)) {
             throw diverged(point);
+        }
+    }
+
+    /**
+     * Throws {@link DivergedException} unless the target's file was copied from this segment's file. Another cluster
+     * member, or a database restored from a continuous backup, has the same blocks in frames with another nonce.
+     */
+    private void checkSameFile(Segment segment, Path copy) throws IOException {
+        try (Segment copied = openInTarget(copy, segment.number())) {
+            if (copied.header().nonce() != segment.header().nonce()) {
+                throw new DivergedException(copy + " is not a copy of " + segment.path());
+            }
         }
     }
 

@@ -283,8 +283,22 @@ public final class Backup {
             report.warning().ifPresent(warning -> LOG.warn("{}: {}", target.root(), warning));
             return report;
         } catch (DivergedException e) {
-            throw new BackupRefusedException(e.getMessage() + "; choose another directory", e);
+            throw cannotExtend(target, before, e);
         }
+    }
+
+    /** Returns the exception for a backup whose files the source's do not continue. It says whether that is a fork. */
+    private BackupRefusedException cannotExtend(
+            DataDirectory target, BackupFormat.@Nullable Content before, DivergedException cause) throws IOException {
+        LedgerPoint end = before == null ? null : before.head();
+        if (end == null || !openLedger.ledger().pointAt(end.blocks()).lastHash().equals(end.lastHash())) {
+            return new BackupRefusedException(cause.getMessage() + "; choose another directory", cause);
+        }
+        return new BackupRefusedException(
+                "the backup in " + target.root() + " cannot be updated from this database. It has the same history, but"
+                        + " was copied from other files: those of another member, or those from before a restore. It"
+                        + " can still be restored; choose another directory",
+                cause);
     }
 
     /**

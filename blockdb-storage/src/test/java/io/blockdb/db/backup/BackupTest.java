@@ -10,10 +10,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
+import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Cursor;
 import io.blockdb.db.KeyRange;
@@ -30,6 +33,7 @@ import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +45,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Backups of an open database: their content, their links to it, the directories that are refused, and the state after
@@ -290,6 +296,38 @@ class BackupTest {
         workload.write(3);
         assertRefused();
         workload.close();
+    }
+
+    /** The restored database writes new segments: with other nonces, and with another size at other offsets too. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void databaseRestoredFromAContinuousBackupNeedsANewDirectory(boolean otherLayout) throws IOException {
+        Options options = Workload.options(files, seed + 3);
+        Bucket bucket = Buckets.directory(options.environment(), Path.of("/mnt/continuous"));
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
+            for (int i = 0; i < (otherLayout ? 30 : 2); i++) {
+                byte[] value = new byte[200];
+                random.nextBytes(value);
+                db.put(bytes("key " + i), value);
+            }
+            db.backup(BACKUP, BackupOptions.DEFAULT, QUIET);
+            List<Long> ends = List.of(db.put(bytes("later"), bytes("x")).height());
+            new ContinuousBackup(bucket, Duration.ZERO, List.of(db.shardBackups()), () -> ends).copy();
+        }
+        Options ofRestored = otherLayout
+                ? Workload.options(files, seed + 4).withSegmentSize(1 << 24)
+                : Workload.options(files, seed + 4);
+        Path restored = Path.of("/data/restored");
+        ContinuousBackup.restore(bucket, restored, ofRestored, List.of(), null, null, QUIET);
+
+        try (BlockDb db = BlockDb.open(restored, ofRestored)) {
+            Map<String, String> before = backupFiles();
+            var refusal =
+                    assertThrows(BackupRefusedException.class, () -> db.backup(BACKUP, BackupOptions.DEFAULT, QUIET));
+            assertTrue(refusal.getMessage().contains("same history"), refusal::getMessage);
+            assertEquals(before, backupFiles());
+            db.backup(Path.of("/mnt/new"), BackupOptions.DEFAULT, QUIET);
+        }
     }
 
     @Test

@@ -2,9 +2,11 @@ package io.blockdb.hibernate;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.zaxxer.hikari.pool.ProxyConnection;
 import io.blockdb.hibernate.Shop.Article;
 import io.blockdb.hibernate.Shop.Invoice;
 import jakarta.persistence.EntityManager;
@@ -186,6 +188,25 @@ abstract class SavepointContract extends ValueContract {
                 }));
         assertEquals(List.of("ann: customer=Acme id=1", "cid: amount=10.00"), app.changes("invoice", "1"));
         app.assertWhole("invoice");
+    }
+
+    @Test
+    void statementsAndTheirResultsLeadBackToTheSessionsConnection() throws Exception {
+        app.boot(Shop.ENTITIES).load();
+        app.as(
+                "ann",
+                entities -> entities.unwrap(Session.class).doWork(connection -> {
+                    try (Statement plain = connection.createStatement();
+                            PreparedStatement prepared = connection.prepareStatement("SELECT 1")) {
+                        assertSame(connection, plain.getConnection());
+                        assertSame(connection, prepared.getConnection());
+                        assertSame(connection, connection.getMetaData().getConnection());
+                        assertSame(plain, plain.executeQuery("SELECT 1").getStatement());
+                        assertTrue(prepared.execute());
+                        assertSame(prepared, prepared.getResultSet().getStatement());
+                        assertInstanceOf(ProxyConnection.class, connection.unwrap(ProxyConnection.class));
+                    }
+                }));
     }
 
     @Test

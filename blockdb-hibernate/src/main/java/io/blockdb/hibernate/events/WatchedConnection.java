@@ -5,15 +5,17 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
-import java.util.Objects;
+import java.sql.ResultSet;
+import java.sql.Statement;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A proxy for a session's JDBC connection that notes whether the application may have set a savepoint. Most
- * transactions set none, and need not pay for the detection of a rollback to one. Prepared statements get a proxy too,
- * so that their {@code getConnection} returns the watched connection. No other call is changed.
+ * transactions set none, and need not pay for the detection of a rollback to one. The objects that the connection
+ * creates get {@linkplain Child proxies} too, so that they lead back to this one.
  *
  * <p>Only connections that come straight from HikariCP are watched. Applications cast the connections of drivers and of
  * some other pools, and a wrapping data source can share its connection with code that bypasses the proxy.
@@ -82,27 +84,51 @@ final class WatchedConnection implements InvocationHandler {
             case "prepareStatement" -> {
                 uses++;
                 mayHaveSavepoint |= !(arguments[0] instanceof String sql && isQueryOrWrite(sql));
-                Object statement = Objects.requireNonNull(forward(target, method, arguments));
-                return newProxy(PreparedStatement.class, new WatchedStatement(statement, proxy));
             }
-            case "setSavepoint", "createStatement", "prepareCall", "getMetaData", "unwrap" -> {
+            case "setSavepoint", "createStatement", "prepareCall" -> {
                 uses++;
                 mayHaveSavepoint = true;
+            }
+            case "unwrap" -> {
+                uses++;
+                mayHaveSavepoint = true;
+                if (arguments[0] instanceof Class<?> type && !type.isInterface() && type.isInstance(target)) {
+                    return target; // HikariCP's evictConnection needs this, but its own unwrap skips it.
+                }
             }
             case "setCatalog", "setSchema" -> uses++;
             default -> {}
         }
-        return forward(target, method, arguments);
+        return watchChild(forward(target, method, arguments), method.getReturnType(), proxy, proxy);
     }
 
-    /** Keeps a prepared statement from handing out the pool's connection, on which a savepoint would go unnoticed. */
-    private final class WatchedStatement implements InvocationHandler {
-        private final Object statement;
-        private final Object watchedConnection;
+    /** Returns a proxy for the result of a call if that is a statement, metadata or a result set, or else the result. */
+    private @Nullable Object watchChild(@Nullable Object result, Class<?> type, Object parent, Object connection) {
+        boolean isChild =
+                Statement.class.isAssignableFrom(type) || type == ResultSet.class || type == DatabaseMetaData.class;
+        return result != null && isChild ? newProxy(type, new Child(result, parent, connection)) : result;
+    }
 
-        WatchedStatement(Object statement, Object watchedConnection) {
-            this.statement = statement;
-            this.watchedConnection = watchedConnection;
+    /**
+     * A proxy for a statement, metadata or a result set, whose {@code getConnection} and {@code getStatement} return
+     * the proxies that the application knows. Spring closes a connection that differs from its transaction's, Hibernate
+     * finds its resources by their statement, and a savepoint on the pool's own connection would go unnoticed.
+     *
+     * <p>The result of {@link PreparedStatement#executeQuery()} gets no proxy, because that would slow down the reading
+     * of every column in the application.
+     */
+    private final class Child implements InvocationHandler {
+        private final Object child;
+
+        /** The proxy whose method has created the child. */
+        private final Object parent;
+
+        private final Object connection;
+
+        Child(Object child, Object parent, Object connection) {
+            this.child = child;
+            this.parent = parent;
+            this.connection = connection;
         }
 
         @Override
@@ -112,12 +138,22 @@ final class WatchedConnection implements InvocationHandler {
                     return arguments[0] instanceof Proxy other && equals(Proxy.getInvocationHandler(other));
                 }
                 case "getConnection" -> {
-                    return watchedConnection;
+                    return connection;
+                }
+                case "getStatement" -> {
+                    if (parent instanceof Statement) {
+                        return parent;
+                    }
+                }
+                case "executeQuery" -> {
+                    if (method.getParameterCount() == 0) {
+                        return forward(child, method, arguments);
+                    }
                 }
                 case "unwrap" -> mayHaveSavepoint = true;
                 default -> {}
             }
-            return forward(statement, method, arguments);
+            return watchChild(forward(child, method, arguments), method.getReturnType(), proxy, connection);
         }
     }
 

@@ -56,7 +56,10 @@ record Selection<T>(
     boolean shows(byte[] recordKey, StoredVersion version) {
         return visibility == null
                 || visibility.shows(
-                        version.time(), version.sequence(), version.deletion() || !matches(recordKey, version.value()));
+                        version.time(),
+                        version.sequence(),
+                        version.deletion() || !matches(recordKey, version.value()),
+                        version.value());
     }
 
     /** Returns a string that differs for selections of different records. */

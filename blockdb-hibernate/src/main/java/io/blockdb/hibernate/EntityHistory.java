@@ -2,7 +2,6 @@ package io.blockdb.hibernate;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.Internal;
-import io.blockdb.client.rows.RowSelection;
 import io.blockdb.db.JsonObjects;
 import io.blockdb.hibernate.events.Recorder;
 import io.blockdb.hibernate.events.RelayTables;
@@ -324,8 +323,8 @@ public final class EntityHistory implements AutoCloseable {
      * <p>No index leads to a collection's rows, so the ledger is scanned backwards until the page is full. In a large
      * ledger, give the query a period.
      *
-     * <p>With a {@code @TenantId} and a tenant resolver, the page has only the changes that were made while the entity
-     * belonged to the resolver's tenant.
+     * <p>With a {@code @TenantId} and a tenant resolver, the page has only the changes that are known to belong to
+     * the resolver's tenant. A warning names each table that is left out because that is unknown.
      *
      * @param type the entity's class. The tables of its subclasses are included
      * @param id the entity's id, or the key of its record as a string
@@ -333,10 +332,12 @@ public final class EntityHistory implements AutoCloseable {
      * @throws LedgerException if the ledger fails. The first query for a class also needs the SQL database
      */
     public ChangePage<Map<String, @Nullable Object>> changes(Class<?> type, Object id, ChangeQuery query) {
-        List<RowSelection> rows = select(type, id);
-        return rows.isEmpty()
-                ? new ChangePage<>(List.of(), List.of(), null)
-                : parts().ledger().changes(rows, this::records, query);
+        EntitySelections.Visible visible = select(type, id);
+        if (visible.selections().isEmpty()) {
+            return new ChangePage<>(List.of(), List.of(), null);
+        }
+        var page = parts().ledger().changes(visible.selections(), this::records, query);
+        return new ChangePage<>(page.changes(), visible.warnings(page.warnings()), page.cursor());
     }
 
     /** Returns the first page of {@linkplain #at(Class, Object, Instant, String) an entity as it was at a time}. */
@@ -355,14 +356,16 @@ public final class EntityHistory implements AutoCloseable {
      */
     public PastState<Map<String, @Nullable Object>> at(
             Class<?> type, Object id, Instant time, @Nullable String cursor) {
-        List<RowSelection> rows = select(type, id);
-        return rows.isEmpty()
-                ? new PastState<>(selectionsOf(type).tableNames(), List.of(), List.of(), null)
-                : parts().ledger().at(rows, this::records, time, cursor);
+        EntitySelections.Visible visible = select(type, id);
+        List<String> tables = selectionsOf(type).tableNames();
+        if (visible.selections().isEmpty()) {
+            return new PastState<>(tables, List.of(), List.of(), null);
+        }
+        var page = parts().ledger().at(visible.selections(), this::records, time, cursor);
+        return new PastState<>(tables, page.rows(), visible.warnings(page.warnings()), page.cursor());
     }
 
-    /** Returns the selections of an entity, or an empty list if the thread's tenant has never owned its id. */
-    private List<RowSelection> select(Class<?> type, Object id) {
+    private EntitySelections.Visible select(Class<?> type, Object id) {
         EntitySelections known = selectionsOf(type);
         return known.visible(known.select(Objects.requireNonNull(id, "id")), this::records);
     }

@@ -11,22 +11,21 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which versions in an entity's history belong to the reader's tenant. Several tenants may have used the same
- * id, one after the other, and the rows of collections and secondary tables do not name their tenant. So this class
- * reads all versions of the record that has the tenant's column, and derives the periods in which each tenant owned the
- * id. A version of any table belongs to the owner of its period.
+ * id, one after the other. So this class reads all versions of the record that has the tenant's column, and derives the
+ * periods in which each tenant owned the id.
  *
- * <p>A transaction's rows reach the ledger in any order, so some lie just outside a period. Between two periods, a row
- * that leaves the entity belongs to the earlier one, and any other row to the later one.
+ * <p>The <i>dependent</i> rows, of collections and secondary tables, do not name their tenant. Their timestamps cannot
+ * assign them to a period, because transactions that share no row reach the ledger in any order, and shards apply one
+ * transaction at different times. They are therefore visible only to the sole owner of an id.
  *
  * <p>Not thread-safe. An instance serves one query.
  */
-final class TenantPeriods implements RowSelection.Visibility {
+final class TenantPeriods {
     private static final int VERSIONS_PER_PAGE = 1000;
 
     /** A version's place in the ledger. The time comes first, because each shard has its own sequence numbers. */
@@ -69,8 +68,8 @@ final class TenantPeriods implements RowSelection.Visibility {
     private List<Long> sequences = List.of();
 
     /**
-     * The newest version that {@link #shows} has judged. A newer one may have been written after {@link #periods} were
-     * read, so it makes that method check whether they are still current.
+     * The newest version that has been judged. A newer one may have been written after {@link #periods} were
+     * read, so they must then be checked for new versions.
      */
     private Position checked = Position.FIRST;
 
@@ -95,26 +94,43 @@ final class TenantPeriods implements RowSelection.Visibility {
         return tenant.id() != null && tenant.id().toString().equals(period.owner);
     }
 
-    @Override
-    public boolean shows(Instant time, long sequence, boolean removal) {
+    /** Returns whether the reader's tenant has owned the id, and no other or unknown tenant ever has. */
+    boolean isSoleOwner() {
+        return !periods.isEmpty() && periods.stream().allMatch(this::isOwn);
+    }
+
+    /** Returns whether a selection is the record that has the tenant's column. */
+    boolean isSource(RowSelection selection) {
+        return sources.contains(selection);
+    }
+
+    /** Returns whether the reader may see a version of a {@linkplain #isSource source}. */
+    boolean showsOwn(Instant time, long sequence) {
+        Position version = refreshedFor(time, sequence);
+        List<Period> around = periods.stream()
+                .filter(period -> !period.start.isAfter(version) && !version.isAfter(period.end))
+                .toList();
+        return !around.isEmpty() && around.stream().allMatch(this::isOwn);
+    }
+
+    /**
+     * Returns whether the reader may see a version of a dependent row. A row that was added after the entity's delete
+     * is hidden, because it may have overtaken the insert of the id's next owner.
+     */
+    boolean showsDependent(Instant time, long sequence, boolean removal) {
+        Position version = refreshedFor(time, sequence);
+        return isSoleOwner() && (removal || periods.stream().anyMatch(period -> !version.isAfter(period.end)));
+    }
+
+    /** Makes sure that the periods cover a version, and returns its position. */
+    private Position refreshedFor(Instant time, long sequence) {
         Position version = new Position(time, sequence);
         if (version.isAfter(checked)) {
             // The id may have passed to another tenant since the query began.
             refresh();
             checked = version;
         }
-        List<Period> around = periods.stream()
-                .filter(period -> !period.start.isAfter(version) && !version.isAfter(period.end))
-                .toList();
-        if (!around.isEmpty()) {
-            return around.stream().allMatch(this::isOwn);
-        }
-        Optional<Period> nearest = removal
-                ? periods.stream().filter(period -> version.isAfter(period.end)).max(Comparator.comparing(Period::end))
-                : periods.stream()
-                        .filter(period -> period.start.isAfter(version))
-                        .min(Comparator.comparing(Period::start));
-        return nearest.filter(this::isOwn).isPresent();
+        return version;
     }
 
     private void refresh() {

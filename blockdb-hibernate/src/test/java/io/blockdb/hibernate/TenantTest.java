@@ -13,6 +13,8 @@ import jakarta.persistence.Column;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
+import jakarta.persistence.ManyToOne;
+import jakarta.persistence.OneToMany;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -68,8 +70,32 @@ class TenantTest {
         Set<String> recipients = new HashSet<>();
     }
 
+    /** An entity that all tenants share. */
+    @Entity(name = "Product")
+    static class Product {
+        @Id
+        long id;
+
+        @OneToMany(mappedBy = "product")
+        Set<Review> reviews = new HashSet<>();
+    }
+
+    @Entity(name = "Review")
+    static class Review {
+        @Id
+        String id;
+
+        @TenantId
+        String tenant;
+
+        @ManyToOne
+        Product product;
+
+        String text = "";
+    }
+
     private SessionFactory withTenant(EntityHistory history, Map<String, Object> settings) {
-        Configuration configuration = app.configuration(List.of(Memo.class), "create");
+        Configuration configuration = app.configuration(List.of(Memo.class, Product.class, Review.class), "create");
         configuration.getProperties().putAll(history.settings());
         configuration.getProperties().putAll(settings);
         return configuration.buildSessionFactory();
@@ -92,8 +118,9 @@ class TenantTest {
                 return id.equals("root");
             }
         };
-        app.history =
-                EntityHistory.builder(app.source, app.ledger).entities("Memo").build();
+        app.history = EntityHistory.builder(app.source, app.ledger)
+                .entities("Memo", "Product", "Review")
+                .build();
         app.factory = withTenant(app.history, Map.of("hibernate.tenant_identifier_resolver", resolver));
         app.load();
     }
@@ -159,15 +186,66 @@ class TenantTest {
             app.as("north", entities -> entities.find(Memo.class, 0L).text += "!");
         }
 
-        assertEquals(Collections.nCopies(27, "north"), usersSeenBy("north"));
+        assertEquals(Collections.nCopies(26, "north"), usersSeenBy("north"));
         assertEquals(List.of(), app.history.at(Memo.class, 0L, ofSouth).rows());
-        assertEquals(2, app.history.at(Memo.class, 0L, Instant.MAX).rows().size());
-        assertEquals(Collections.nCopies(4, "south"), usersSeenBy("south"));
-        assertEquals(2, app.history.at(Memo.class, 0L, ofSouth).rows().size());
+        var present = app.history.at(Memo.class, 0L, Instant.MAX);
+        assertEquals(1, present.rows().size());
+        assertEquals(List.of(), present.values("recipient"));
+        var omitted = List.of("Table recipient: Rows are left out, because their tenant is unknown.");
+        assertEquals(omitted, present.warnings());
+        assertEquals(omitted, app.history.changes(Memo.class, 0L).warnings());
+        assertEquals(Collections.nCopies(2, "south"), usersSeenBy("south"));
+        assertEquals(1, app.history.at(Memo.class, 0L, ofSouth).rows().size());
         assertEquals(List.of(), app.history.at(Memo.class, 0L, Instant.MAX).rows());
         assertEquals(List.of(), usersSeenBy("west"));
         assertEquals(List.of(), app.history.at(Memo.class, 0L, Instant.MAX).values("recipient"));
         assertEquals(31, usersSeenBy("root").size());
+    }
+
+    @Test
+    void theSoleOwnerOfAnIdSeesItsCollectionButNoRowThatHasOvertakenTheNextInsert() {
+        startWithResolver();
+        for (int life = 0; life < 2; life++) {
+            insertAs("south");
+            app.as("south", entities -> entities.remove(entities.find(Memo.class, 0L)));
+        }
+        assertEquals(Collections.nCopies(8, "south"), usersSeenBy("south"));
+
+        app.recordFormerly("recipient", "0/north", "{\"memo_id\": 0, \"name\": \"north\"}");
+        assertEquals(9, seenBy("root").size());
+        assertEquals(8, seenBy("south").size());
+    }
+
+    @Test
+    void aSharedEntityShowsEachTenantOnlyItsOwnElements() throws Exception {
+        startWithResolver();
+        app.as("ann", entities -> entities.persist(new Product()));
+        for (String name : List.of("south", "north")) {
+            tenant.set(name);
+            app.as(name, entities -> {
+                Review review = new Review();
+                review.id = name.substring(0, 1);
+                review.text = name;
+                review.product = entities.find(Product.class, 0L);
+                entities.persist(review);
+            });
+        }
+        app.as("north", entities -> entities.remove(entities.find(Review.class, "n")));
+        app.awaitRelay();
+        app.sql("UPDATE Review SET tenant = 'north', text = 'north'");
+        app.history.reconcile();
+
+        // North also has the delete of its review, and the review that has moved to it.
+        for (var expected : Map.of("south", 2, "north", 4).entrySet()) {
+            tenant.set(expected.getKey());
+            var changes = app.history.changes(Product.class, 0L).changes();
+            assertEquals(expected.getValue(), changes.size(), changes::toString);
+            assertFalse(
+                    changes.toString().contains(tenant.get().equals("south") ? "north" : "south"), changes::toString);
+            assertEquals(
+                    expected.getValue() / 2,
+                    app.history.at(Product.class, 0L, Instant.MAX).rows().size());
+        }
     }
 
     @Test

@@ -25,8 +25,9 @@ public record RowSelection(
          * Returns whether the version with the given timestamp and sequence number is visible.
          *
          * @param removal whether the version is a delete, or has a value that does not satisfy the condition
+         * @param value the stored value; null for a delete, or if it was erased
          */
-        boolean shows(Instant time, long sequence, boolean removal);
+        boolean shows(Instant time, long sequence, boolean removal, byte @Nullable [] value);
     }
 
     /** Creates a selection whose versions are all visible. */

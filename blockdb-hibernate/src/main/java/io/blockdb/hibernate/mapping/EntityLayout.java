@@ -42,18 +42,25 @@ public final class EntityLayout {
      * A recorded table that has rows of an entity or of its collections.
      *
      * @param idColumns the columns that hold the entity's id, in the order of the id's components
+     * @param tenantColumn the column of the {@code @TenantId} of the entity whose rows the table has; null if there is
+     *     none. It may be in another table of that entity, or be excluded
      */
-    public record Part(RecordedTable table, List<String> idColumns) {}
+    public record Part(
+            RecordedTable table,
+            List<String> idColumns,
+            @Nullable String tenantColumn) {}
 
     /**
      * The tenant to which Hibernate restricts the calling thread.
      *
      * @param tables the names of the entity's own tables that have the column
-     * @param column the column of the entity's {@code @TenantId}
+     * @param column the column of the entity's {@code @TenantId}; null if only its collections' elements have one
      * @param id null if the thread has no tenant
      */
     public record Tenant(
-            Set<String> tables, String column, @Nullable Object id) {}
+            Set<String> tables,
+            @Nullable String column,
+            @Nullable Object id) {}
 
     /**
      * Creates the layout of an entity class.
@@ -115,21 +122,24 @@ public final class EntityLayout {
     private Stream<Part> ownParts() {
         return hierarchy(entity)
                 .flatMap(name -> mapping.ofEntity(name).stream())
-                .map(table -> new Part(table.table(), table.key()));
+                .map(table -> new Part(table.table(), table.key(), tenantColumn(entity)));
     }
 
     private Stream<Part> partsOf(CollectionPersister collection) {
         List<String> owner = CollectionTable.ownerColumns(collection);
         Stream<RecordedTable> tables;
+        String tenantColumn;
         if (collection.isOneToMany()) {
             EntityValuedModelPart element =
                     (EntityValuedModelPart) collection.getAttributeMapping().getElementDescriptor();
+            tenantColumn = tenantColumn(element.getEntityMappingType().getEntityPersister());
             tables = hierarchy(element.getEntityMappingType().getEntityPersister())
                     .flatMap(name -> mapping.ofEntity(name).stream()
                             .map(EntityTable::table)
                             .filter(table -> table.columns().keySet().containsAll(owner))
                             .limit(1));
         } else {
+            tenantColumn = null;
             // The inverse side of a many-to-many association finds the join table through the owning side.
             tables = mapping.collections().values().stream()
                     .flatMap(List::stream)
@@ -138,7 +148,7 @@ public final class EntityLayout {
                     .map(CollectionTable::table)
                     .filter(table -> table.columns().keySet().containsAll(owner));
         }
-        return tables.map(table -> new Part(table, owner));
+        return tables.map(table -> new Part(table, owner, tenantColumn));
     }
 
     private static String sqlTableOf(CollectionPersister collection) {
@@ -146,27 +156,24 @@ public final class EntityLayout {
     }
 
     /**
-     * Returns the calling thread's tenant. The result is empty if the entity has no {@code @TenantId}, the factory has
-     * no tenant resolver, or the tenant is a root that sees all rows.
+     * Returns the calling thread's tenant. The result is empty if the factory has no tenant resolver, or the tenant is
+     * a root that sees all rows.
      *
      * @throws IllegalStateException if the tenant's column is not recorded
      */
     public Optional<Tenant> currentTenant() {
         CurrentTenantIdentifierResolver<Object> resolver = entity.getFactory().getCurrentTenantIdentifierResolver();
-        List<String> columns = new ArrayList<>();
-        entity.forEachAttributeMapping(attribute -> {
-            if (isTenantId(attribute)) {
-                columns.addAll(MappedValues.columnsOf(attribute));
-            }
-        });
-        if (resolver == null || columns.isEmpty()) {
+        if (resolver == null) {
             return Optional.empty();
         }
         Object id = resolver.resolveCurrentTenantIdentifier();
         if (id != null && resolver.isRoot(id)) {
             return Optional.empty();
         }
-        String column = columns.get(0);
+        String column = tenantColumn(entity);
+        if (column == null) {
+            return Optional.of(new Tenant(Set.of(), null, id));
+        }
         Set<String> tables = ownParts()
                 .filter(part -> part.table().columns().containsKey(column))
                 .map(part -> part.table().name())
@@ -176,6 +183,16 @@ public final class EntityLayout {
                     + ", because its column " + column + " is not recorded: remove it from blockdb.exclude");
         }
         return Optional.of(new Tenant(tables, column, id));
+    }
+
+    private static @Nullable String tenantColumn(EntityPersister type) {
+        List<String> columns = new ArrayList<>();
+        type.forEachAttributeMapping(attribute -> {
+            if (isTenantId(attribute)) {
+                columns.addAll(MappedValues.columnsOf(attribute));
+            }
+        });
+        return columns.isEmpty() ? null : columns.get(0);
     }
 
     private static boolean isTenantId(AttributeMapping attribute) {

@@ -3,9 +3,11 @@ package io.blockdb.cli;
 import io.blockdb.cli.options.CliSession;
 import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.options.SentenceCommand;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.trust.VerifiedWrite;
+import io.blockdb.db.RefusedException;
 import io.blockdb.io.UserPath;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -95,7 +97,14 @@ final class TxRunCommand extends SentenceCommand {
                 throw new UsageException(
                         "the script ended the transaction early: remove commit and rollback from the script");
             }
-            SessionTransaction.commit(session, format);
+            try {
+                SessionTransaction.commit(session, format);
+            } catch (RefusedException e) {
+                // The script's commands have already reported their writes as successful.
+                int code = ErrorReport.of(e).report(messages());
+                messages().note("nothing was written");
+                return code;
+            }
             return ExitCode.DONE;
         });
     }

@@ -184,7 +184,8 @@ public final class ProveConsistencyCommand extends BaseCommand {
         if (older.treeSize() > newer.treeSize() || newer.treeSize() > blocks) {
             messages()
                     .error("the older checkpoint covers " + CountFormat.format(older.treeSize(), "block")
-                            + ", the newer one " + newer.treeSize() + ", and the ledger has " + blocks);
+                            + ", the newer one " + newer.treeSize() + ", and the ledger has " + blocks
+                            + (Math.max(older.treeSize(), newer.treeSize()) <= blocks ? "; swap --from and --to" : ""));
             return Optional.empty();
         }
         return Optional.of(db.proofs().consistency(older.treeSize(), newer.treeSize()));

@@ -1,6 +1,8 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.backend.Database;
+import io.blockdb.cli.options.Confirmation;
 import io.blockdb.cli.options.SentenceCommand;
 import io.blockdb.cli.options.TableOption;
 import io.blockdb.cli.output.ExitCode;
@@ -10,6 +12,8 @@ import io.blockdb.db.Operation;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -29,9 +33,33 @@ final class IndexDeleteCommand extends SentenceCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         TableName of = TableNames.parseWritable(table);
-        Commit commit = database().writing(db -> db.define(new Operation.DeleteIndex(of, name)));
+        Optional<Commit> commit = database()
+                .writing(db -> confirm(db, of)
+                        ? Optional.of(db.define(new Operation.DeleteIndex(of, name)))
+                        : Optional.empty());
+        if (commit.isEmpty()) {
+            messages().error(Confirmation.CANCELLED);
+            return ExitCode.NO;
+        }
         TableChangePrinter.print(
-                out(), format, "Successfully deleted index %s".formatted(Text.printable(name)), table, commit);
+                out(), format, "Successfully deleted index %s".formatted(Text.printable(name)), table, commit.get());
         return ExitCode.DONE;
+    }
+
+    /** Warns if the index is unique, and returns whether it may be deleted. A user at a terminal is asked. */
+    private boolean confirm(Database db, TableName of) throws IOException {
+        if (db.indexes().stream()
+                .noneMatch(index -> index.unique()
+                        && index.table().equals(of)
+                        && index.name().equals(name))) {
+            return true;
+        }
+        String warning = "index " + name + " is unique. Without it, the table accepts duplicates, and a table that has"
+                + " been written to cannot get a unique index again";
+        if (Confirmation.canAsk(session())) {
+            return Confirmation.askOrContinue(session(), List.of(warning), "Delete it anyway?");
+        }
+        messages().warning(warning);
+        return true;
     }
 }

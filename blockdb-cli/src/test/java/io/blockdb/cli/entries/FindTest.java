@@ -1,6 +1,7 @@
 package io.blockdb.cli.entries;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.fixtures.CliHarness;
@@ -87,6 +88,19 @@ final class FindTest {
         assertEquals("", cli.run("index", "list").done());
         cli.run("index", "delete", "invoices", "by_customer")
                 .failed(1, "Error: table 'invoices' has no index 'by_customer'");
+    }
+
+    @Test
+    void deletingAUniqueIndexWarnsAndAsksAtATerminal() {
+        cli.run("table", "create", "users").done();
+        cli.run("index", "create", "users", "by_email", "--field", "email", "--unique")
+                .done();
+        cli.terminals("012").input("n\n");
+        assertEquals(1, cli.run("index", "delete", "users", "by_email").exit());
+        cli.terminals("");
+        assertTrue(cli.run("index", "list").done().contains("by_email"));
+        assertTrue(cli.run("index", "delete", "users", "by_email").err().contains("cannot get a unique index again"));
+        assertFalse(cli.run("index", "list").done().contains("by_email"));
     }
 
     private void importBank() {

@@ -161,7 +161,9 @@ final class SigningCommandsTest {
                 cli.run("prove-consistency", "--from", file("old"), "--to", file("new"))
                         .done());
         cli.run("prove-consistency", "--from", file("new"), "--to", file("old"))
-                .failed(1, "Error: the older checkpoint covers 5 blocks, the newer one 2, and the ledger has 6");
+                .failed(
+                        1,
+                        "Error: the older checkpoint covers 5 blocks, the newer one 2, and the ledger has 6; swap --from and --to");
         assertEquals(3, cli.run("prove-consistency", "--from", file("none")).exit());
         CliHarness foreign = new CliHarness(temp.resolve("foreign"));
         foreign.run("put", "k", "v").done();

@@ -22,6 +22,16 @@ final class TablesTest {
     }
 
     @Test
+    void aScriptWhoseCommitIsRejectedSaysThatNothingWasWritten() {
+        cli.run("table", "create", "t", "--require", "n > 0").done();
+        var result = cli.input("put a '{\"n\": 1}' -t t\nput b '{}' -t t\n").run("tx", "run", "-");
+        assertEquals(1, result.exit());
+        assertEquals(
+                "Error: table 't' requires n > 0, which is not true of the value\nNote: nothing was written\n",
+                result.err());
+    }
+
+    @Test
     void aRuleIsSetListedAndRemoved() {
         assertEquals(2, cli.run("table", "create", "t", "--require", "n >").exit());
         cli.run("table", "create", "t", "--require", "n > 0").done();

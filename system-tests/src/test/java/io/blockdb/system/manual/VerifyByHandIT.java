@@ -17,6 +17,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the commands of docs/internals/verify-by-hand.md, on the receipt of that page and on a new one. */
 @Tag("gate")
@@ -66,11 +68,24 @@ final class VerifyByHandIT {
         return Files.readString(temp.resolve("output"), UTF_8).stripTrailing();
     }
 
-    @Test
-    void commandsOfThePagePrintWhatItShows() throws Exception {
+    private void copySample() throws IOException {
         for (String name : List.of("receipt.json", "blockdb.vkey")) {
             Files.copy(ROOT.resolve("docs/internals/verify-by-hand").resolve(name), temp.resolve(name));
         }
+    }
+
+    /** The forged key is the end of the true one. The forged salt is the value's first three bytes. */
+    @ParameterizedTest
+    @ValueSource(strings = {"s/default/salaries/", "s/aW52b2ljZS0xNw==/MTc=/", "s/cGFp//; s/\"salt\":\"/&cGFp/"})
+    void firstStepRejectsFieldsThatDifferFromTheEntry(String forgery) throws Exception {
+        copySample();
+        assertEquals("1", run("sed -i '" + forgery + "' receipt.json\n" + steps().get(0).commands), this::text);
+        assertTrue(output().contains("AssertionError: another"), this::text);
+    }
+
+    @Test
+    void commandsOfThePagePrintWhatItShows() throws Exception {
+        copySample();
         List<Step> steps = steps();
         assertEquals(5, steps.size());
         for (Step step : steps) {

@@ -76,7 +76,8 @@ final class CommandLineIT {
     @Tag("full")
     void erasedValueIsInNoFileAfterTheCommand() throws Exception {
         Outcome outcome = script("""
-                "$CLI" -d "$DIR" table create people --erasable && "$CLI" -d "$DIR" put ada secretsecretsecret -t people &&
+                "$CLI" -d "$DIR" table create people --erasable --policy write-once &&
+                "$CLI" -d "$DIR" put ada secretsecretsecret -t people &&
                 grep -rc secretsecret "$DIR" | grep -c ':1' &&
                 "$CLI" -d "$DIR" erase ada -t people --sequence 3 --reason "asked for" &&
                 ! grep -r secretsecret "$DIR" && "$CLI" -d "$DIR" verify && "$CLI" -d "$DIR" get ada -t people
@@ -121,7 +122,7 @@ final class CommandLineIT {
                 "$CLI" -d "$DIR" import --format jsonl "$DIR.jsonl" > /dev/null
                 { "$CLI" -d "$DIR" scan; echo "exit $?" >&2; } | head -n 1
                 """);
-        assertEquals("exit 0\n", outcome.err());
+        assertEquals("Note: imported into table 'default'\nexit 0\n", outcome.err());
         assertEquals(1, outcome.out().lines().count());
         if (Files.exists(Path.of("/dev/full"))) {
             Outcome full = script("\"$CLI\" -d \"$DIR\" get 'key number 1' > /dev/full");

@@ -162,7 +162,7 @@ final class ImportKillIT {
                 "$CLI" -d "$DIR/b" export | head -n 1 &&
                 "$CLI" -d "$DIR/b" table list -o csv
                 """);
-        assertEquals("", outcome.err());
+        assertEquals("Note: imported into tables 't', 'default'\n", outcome.err());
         assertEquals("""
                 Successfully stored key-value pair
                 Successfully created table t

@@ -37,16 +37,16 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Fixed, so that the same sources give the same bytes. Moved with each release, by hand. -->
     <project.build.outputTimestamp>2026-12-31T00:00:00Z</project.build.outputTimestamp>
+    <!-- The build needs JDK 25. The classes are for Java 17, because applications embed them in their own JVM. -->
     <maven.compiler.release>17</maven.compiler.release>
 
     <!-- What Chronicle Bytes needs to map files; the third only silences a warning. Without them the engine maps with
          the JDK instead, and the tests tagged no-flags hold it to that. -->
     <blockdb.jvm.opens>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED</blockdb.jvm.opens>
-    <!-- Flags that JDK 17 does not know; filled in by the profile jdk-24. -->
-    <blockdb.jvm.newer/>
-    <!-- Javac warnings left out: processing (asks every annotation to have a processor) and serial (nothing here is
-         serialized by Java). -->
-    <blockdb.lint>-Xlint:all,-processing,-serial</blockdb.lint>
+    <!-- Without these, the JDK warns about what Chronicle Bytes (Unsafe), LZ4 and JLine (native code) do. -->
+    <blockdb.jvm.newer>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</blockdb.jvm.newer>
+    <!-- The JDK that runs the tests. The profile jdk17 replaces it. -->
+    <blockdb.test.jdk>${java.home}</blockdb.test.jdk>
     <!-- Late-bound by surefire as @{argLine}: an agent may add itself here, or a user with -DargLine=... -->
     <argLine/>
     <!-- Most tests end before the second compiler pays, and it would take a core from the servers that they start. -->
@@ -79,14 +79,13 @@
 
     <archunit.version>1.5.1</archunit.version>
     <asm.version>9.11.1</asm.version>
-    <awssdk.version>2.61.7</awssdk.version>
+    <awssdk.version>2.61.10</awssdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <checker-qual.version>4.5.0</checker-qual.version>
     <chronicle-bytes.version>2026.5</chronicle-bytes.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <grpc.version>1.86.0</grpc.version>
     <h2.version>2.6.260</h2.version>
-    <h2-mvstore.version>2.5.252</h2-mvstore.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <hibernate.version>7.4.18.Final</hibernate.version>
     <!-- The oldest versions of Hibernate and Spring are those of Spring Boot 3.5. -->
@@ -105,21 +104,22 @@
     <kotlin.version>2.5.0</kotlin.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lit-html.version>3.3.2</lit-html.version>
-    <lmdbjava.version>0.9.3</lmdbjava.version>
+    <lmdbjava.version>0.10.0</lmdbjava.version>
     <logback.version>1.6.10</logback.version>
     <lz4.version>1.17.1</lz4.version>
     <commons-codec.version>1.23.0</commons-codec.version>
     <commons-compress.version>1.28.0</commons-compress.version>
     <commons-io.version>2.22.0</commons-io.version>
     <commons-lang3.version>3.22.0</commons-lang3.version>
-    <mariadb.version>3.5.11</mariadb.version>
+    <mariadb.version>4.0.0</mariadb.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
+    <nimbus-jose-jwt.version>10.11.2</nimbus-jose-jwt.version>
     <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <postgresql.version>42.7.15</postgresql.version>
     <protobuf.version>4.37.1</protobuf.version>
+    <ratis.version>3.3.0</ratis.version>
     <rocksdbjni.version>11.14.0</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
     <spring.version>7.1.1</spring.version>
@@ -278,17 +278,17 @@
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server</artifactId>
-        <version>3.3.0</version>
+        <version>${ratis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-grpc</artifactId>
-        <version>3.3.0</version>
+        <version>${ratis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-api</artifactId>
-        <version>3.3.0</version>
+        <version>${ratis.version}</version>
       </dependency>
       <!-- The JDK's HTTP client sends the requests. The SDK finds sts by itself, to assume roles. -->
       <dependency>
@@ -505,7 +505,7 @@
       <dependency>
         <groupId>com.h2database</groupId>
         <artifactId>h2-mvstore</artifactId>
-        <version>${h2-mvstore.version}</version>
+        <version>${h2.version}</version>
       </dependency>
       <dependency>
         <groupId>org.lmdbjava</groupId>
@@ -560,7 +560,9 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>${blockdb.lint}</arg>
+              <!-- Left out: processing (asks every annotation to have a processor), serial (nothing here is serialized by
+                   Java) and this-escape (warns even where the subclass is in the same file). -->
+              <arg>-Xlint:all,-processing,-serial,-this-escape</arg>
               <!-- Javadoc that is there must be right; not everything must have one. -->
               <arg>-Xdoclint:all,-missing</arg>
               <arg>-Werror</arg>
@@ -572,7 +574,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${blockdb.jvm.tests} ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -591,7 +593,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${blockdb.jvm.tests} ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -638,7 +640,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <goals>
@@ -680,22 +682,22 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
           <dependencies>
             <dependency>
               <groupId>org.codehaus.mojo</groupId>
               <artifactId>extra-enforcer-rules</artifactId>
-              <version>1.12.1</version>
+              <version>1.14.0</version>
             </dependency>
           </dependencies>
         </plugin>
@@ -771,10 +773,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.6,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
               </rules>
             </configuration>
@@ -922,7 +924,7 @@
                       </excludes>
                     </bannedDependencies>
                     <!-- A library that needs a newer JDK than we promise is found here, not by a user. -->
-                    <enforceBytecodeVersion>
+                    <enforceBytecodeVersion implementation="org.apache.maven.enforcer.rules.dependency.EnforceBytecodeVersion">
                       <maxJdkVersion>${maven.compiler.release}</maxJdkVersion>
                       <ignoredScopes>
                         <ignoredScope>test</ignoredScope>
@@ -974,25 +976,18 @@
         </plugins>
       </build>
     </profile>
-    <!-- A lint that JDK 17 does not know: it warns of every constructor that calls an overridable method, also where the
-         subclass is in the same file. -->
+    <!-- -Djdk17=DIRECTORY runs the tests on the oldest supported Java, which does not know the newer flags. -->
     <profile>
-      <id>jdk-21</id>
+      <id>jdk17</id>
       <activation>
-        <jdk>[21,)</jdk>
+        <property>
+          <name>jdk17</name>
+        </property>
       </activation>
       <properties>
-        <blockdb.lint>-Xlint:all,-processing,-serial,-this-escape</blockdb.lint>
-      </properties>
-    </profile>
-    <!-- Newer JDKs warn about what Chronicle Bytes (Unsafe) and LZ4, JLine (native code) do, unless allowed. -->
-    <profile>
-      <id>jdk-24</id>
-      <activation>
-        <jdk>[24,)</jdk>
-      </activation>
-      <properties>
-        <blockdb.jvm.newer>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</blockdb.jvm.newer>
+        <blockdb.test.jdk>${jdk17}</blockdb.test.jdk>
+        <jvm>${jdk17}/bin/java</jvm>
+        <blockdb.jvm.newer/>
       </properties>
     </profile>
     <!-- The benchmarks download 100 MB of other databases. -->

@@ -8,7 +8,7 @@ trap finish EXIT
 trap 'exit 130' INT TERM HUP
 
 # No test may be skipped because a program is missing.
-export BLOCKDB_REQUIRE_PROGRAMS=1 PATH=$PATH:$work/programs/bin
+export BLOCKDB_REQUIRE_PROGRAMS=1 PATH=$work/node/bin:$PATH:$work/programs/bin
 # Without keys, the AWS SDK would ask the cloud's metadata address.
 export AWS_EC2_METADATA_DISABLED=true
 
@@ -91,7 +91,7 @@ install_debian() {
 
 # Installs the programs of the enum Program in test-support, and the linters.
 install_programs() {
-    install_debian chromium:chromium curl:curl dpkg-deb:dpkg /usr/sbin/nginx:nginx node:nodejs npm:npm \
+    install_debian chromium:chromium curl:curl dpkg-deb:dpkg /usr/sbin/nginx:nginx \
         openssl:openssl promtool:prometheus python3:python3 redis-server:redis-server script:bsdutils \
         /usr/bin/go:golang-go /usr/share/gocode/src/golang.org/x/mod/go.mod:golang-golang-x-mod-dev \
         pkcs11-tool:opensc softhsm2-util:softhsm2 /usr/share/doc/postgresql/copyright:postgresql \
@@ -101,6 +101,7 @@ install_programs() {
     local debian=$!
     micromamba create -q -y -p "$work/programs" -f .ci/environment.yml
     micromamba create -q -y -p "$work/python" -f clients/python/environment.yml
+    [[ $(node --version 2> /dev/null) == v26.* ]] || micromamba create -q -y -p "$work/node" -c conda-forge nodejs=26
     wait "$debian"
     npm ci --ignore-scripts --no-audit --no-fund
 }
@@ -110,12 +111,12 @@ with_python() {
     PATH=$work/python/bin:$PATH "$@"
 }
 
-# use_jdk MAJOR: sets JAVA_HOME to the first JDK of that major version, by its release file.
-use_jdk() {
+# find_jdk MAJOR: prints the directory of the first JDK of that major version, by its release file.
+find_jdk() {
     local candidate
-    for candidate in "$given_jdk" /usr/lib/jvm/* /opt/java/* "${HOME:-}"/.sdkman/candidates/java/*; do
+    for candidate in "${JAVA_HOME:-}" /usr/lib/jvm/* /opt/java/* "${HOME:-}"/.sdkman/candidates/java/*; do
         if [[ -x $candidate/bin/javac ]] && grep -qs "^JAVA_VERSION=\"$1[.\"]" "$candidate/release"; then
-            export JAVA_HOME=$candidate
+            echo "$candidate"
             return
         fi
     done
@@ -153,5 +154,7 @@ print_failures() {
     grep -aE -m 40 '^\[ERROR\] +[^ ]|reproduce with: ' "$1" | cut -c 1-500 || true
 }
 
-given_jdk=${JAVA_HOME:-}
-use_jdk 17 || echo "JDK 17 is not installed, so this run uses the JDK that Maven finds"
+# Without a JDK 25 in the usual places, the build checks the one that Maven finds.
+if jdk=$(find_jdk 25); then
+    export JAVA_HOME=$jdk
+fi

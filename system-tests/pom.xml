@@ -129,7 +129,7 @@
                 <argument>${blockdb.distribution}/blockdb/bin/blockdb-cds</argument>
               </arguments>
               <environmentVariables>
-                <BLOCKDB_JAVA_HOME>${java.home}</BLOCKDB_JAVA_HOME>
+                <BLOCKDB_JAVA_HOME>${blockdb.test.jdk}</BLOCKDB_JAVA_HOME>
               </environmentVariables>
             </configuration>
           </execution>

@@ -6,7 +6,7 @@
   <artifactId>forward-changes</artifactId>
   <version>1</version>
   <properties>
-    <debezium.version>3.7.1.Final</debezium.version>
+    <debezium.version>3.8.0.Final</debezium.version>
   </properties>
   <dependencies>
     <dependency>

@@ -26,6 +26,7 @@ import io.blockdb.raft.log.LogFiles;
 import io.blockdb.raft.log.LogMemory;
 import io.blockdb.raft.membership.RaftDirectory;
 import io.blockdb.raft.ratis.AwaitedCommits;
+import io.blockdb.raft.ratis.ConfigurationFiles;
 import io.blockdb.raft.ratis.PatchedRpc;
 import io.blockdb.raft.ratis.PlainTermIndex;
 import io.blockdb.raft.ratis.RaftCallFilter;
@@ -37,6 +38,7 @@ import io.blockdb.raft.tls.MemberTls;
 import io.blockdb.raft.upgrade.PeerVersions;
 import io.blockdb.raft.upgrade.RulesVersionGate;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -54,6 +56,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
+import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.util.ExitUtils;
 import org.jspecify.annotations.Nullable;
@@ -323,10 +326,7 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
                 .setProperties(RaftSettings.of(config, files.groups, LogMemory.ofShards(settings.shards())))
                 .setParameters(parameters)
                 .setOption(StartupOption.RECOVER)
-                .setStateMachineRegistry(id -> Objects.requireNonNull(
-                                members.get(GroupIds.shardOf(id)),
-                                "the ledger of shard " + GroupIds.shardOf(id) + " is missing")
-                        .newStateMachine())
+                .setStateMachineRegistry(this::prepareDivision)
                 .build();
         server = built;
         List<RaftMember> first = List.copyOf(members.values());
@@ -338,6 +338,18 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         }
         first.forEach(RaftMember::begin);
         lockThreads.everyInWorker(ClusterLocks.TICK_MILLIS, locks::tick);
+    }
+
+    /** Ratis calls this at each start of a division, before it reads the division's files. */
+    private StateMachine prepareDivision(RaftGroupId id) {
+        int shard = GroupIds.shardOf(id);
+        RaftMember member = Objects.requireNonNull(members.get(shard), "the ledger of shard " + shard + " is missing");
+        try {
+            ConfigurationFiles.deleteUnusable(files.groups.resolve(id.getUuid().toString()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return member.newStateMachine();
     }
 
     /** Closes this host after a failed start, and adds any further exception to {@code failure} as suppressed. */

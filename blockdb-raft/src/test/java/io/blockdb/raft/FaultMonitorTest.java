@@ -123,6 +123,35 @@ class FaultMonitorTest {
         }
     }
 
+    /** Ratis reads the bootstrap file only if it has no applied configuration. */
+    @Test
+    void aMemberStartsAfterFailedWritesOfItsRaftConfigurationFiles() throws IOException {
+        try (Members members = Members.formedWithStableLeader(root)) {
+            members.awaitSettled();
+            String name = members.follower();
+            Path current = members.division(name)
+                    .getRaftStorage()
+                    .getStorageDir()
+                    .getCurrentDir()
+                    .toPath();
+            Path applied = current.resolve("raft-meta.conf");
+            byte[] whole = Files.readAllBytes(applied);
+
+            members.member(name).group().restart(() -> Files.write(applied, Arrays.copyOf(whole, whole.length / 2)));
+            put(members.database(name), "after a torn file");
+
+            members.stop(name);
+            Files.write(applied, new byte[0]);
+            Files.write(current.resolve("raft-meta.bootstrap"), new byte[0]);
+            members.start(name);
+            put(members.database(name), "after empty files");
+
+            assertEquals(
+                    3, members.division(name).getRaftConf().getCurrentPeers().size());
+            members.assertIdentical();
+        }
+    }
+
     @Test
     void aMemberWithAFullDiskGoesOnWhenThereIsRoom() throws IOException {
         HookedDisk disk = new HookedDisk();

@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * instance.
  */
 public class DurableStateMachine extends BaseStateMachine {
-    static final String MEMBERS = "current/raft-meta.conf";
-
     final AppendQueue appends = new AppendQueue();
     final VoteFile vote = new VoteFile();
 
@@ -96,7 +94,7 @@ public class DurableStateMachine extends BaseStateMachine {
 
     /**
      * Ratis patch "members after a failed write": durably rewrites Ratis's configuration file. Must precede a purge of
-     * the log up to {@code index}. Ratis only logs a failure to write that file. The file is then empty or outdated,
+     * the log up to {@code index}. After a failed write that file is empty, outdated or deleted,
      * and the Raft log is the only record of the configuration.
      */
     protected final void storeMembers(long index) throws IOException {
@@ -108,7 +106,7 @@ public class DurableStateMachine extends BaseStateMachine {
         long configurationIndex = members.getLogEntryIndex();
         if (configurationIndex >= 0 && configurationIndex <= index) {
             DurableFile.replace(
-                    Objects.requireNonNull(directory).resolve(MEMBERS),
+                    Objects.requireNonNull(directory).resolve(ConfigurationFiles.APPLIED),
                     LogProtoUtils.toLogEntryProto(members, null, configurationIndex)
                             .toByteArray());
         }

@@ -66,7 +66,7 @@ public final class LogSegments {
      */
     public static LogEntryProto storedMembers(Path log) {
         try {
-            return LogEntryProto.parseFrom(Files.readAllBytes(log.resolve(DurableStateMachine.MEMBERS)));
+            return LogEntryProto.parseFrom(Files.readAllBytes(log.resolve(ConfigurationFiles.APPLIED)));
         } catch (IOException e) {
             LOG.debug("{} names no members", log, e);
             return LogEntryProto.getDefaultInstance();

@@ -12,7 +12,7 @@ public final class RatisVersion {
     /**
      * The only supported Ratis version. To change it, follow the steps in {@code docs/internals/decisions/ratis.md}.
      */
-    private static final String TESTED = "3.3.0";
+    private static final String TESTED = "3.3.1";
 
     private static final List<String> JARS =
             List.of("ratis-common", "ratis-grpc", "ratis-proto", "ratis-server", "ratis-server-api");

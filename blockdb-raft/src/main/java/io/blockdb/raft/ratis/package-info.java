@@ -43,8 +43,9 @@
  *
  * <p><b>A server uses the latest configuration in its log</b> (MAJORITIES_OVERLAP). Ratis drops configuration entries
  * on repeated or truncating appends, which {@link AppendQueue} reapplies. Ratis also adopts the configuration of a
- * stale InstallSnapshot request, which {@link RaftCallFilter} rejects. Ratis only logs a failed write of
- * raft-meta.conf, which {@code DurableStateMachine#storeMembers} rewrites before the log is purged.
+ * stale InstallSnapshot request, which {@link RaftCallFilter} rejects. A failed write leaves
+ * raft-meta.conf empty. {@link ConfigurationFiles} then deletes it, and {@code DurableStateMachine#storeMembers}
+ * rewrites it before the log is purged.
  *
  * <p><b>A reachable quorum makes progress</b> (PROGRESS). {@link VoteHandler} grants votes to candidates outside the
  * voter's configuration if their log and term are strictly newer, and stops pre-votes from resetting the election timer

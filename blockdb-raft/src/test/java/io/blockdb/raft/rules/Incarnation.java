@@ -132,7 +132,7 @@ final class Incarnation {
         String name = path.getFileName().toString().replace(".tmp", "");
         return switch (name) {
             case "raft-meta" -> "meta";
-            case "raft-meta.conf" -> "conf";
+            case "raft-meta.conf", "raft-meta.bootstrap" -> "conf";
             case "current" -> "directory";
             case "APPLIED" -> "applied";
             case "FETCHING", "ENTERING", "REMOVED", "REPLACING" -> "mark";

@@ -831,12 +831,13 @@
   <profiles>
     <!-- The format, the rules for dependencies, and Error Prone and NullAway inside javac. These two need .mvn/jvm.config,
          because javac runs in Maven's own JVM. Warnings are errors here as well (-Werror); the checks switched off are
-         matters of taste, or against the house rules: records may hold arrays (copied at the API's edge). -->
+         matters of taste, or against the house rules: records may hold arrays (copied at the API's edge), a long format is a
+         named constant, and a method that builds a list may return List.of() early. -->
     <profile>
       <id>lint</id>
       <properties>
         <!-- InvalidBlockTag does not know @hidden, and doclint checks the tags anyway. -->
-        <blockdb.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:AssignmentExpression:OFF -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:StringSplitter:OFF</blockdb.errorprone>
+        <blockdb.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:AssignmentExpression:OFF -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:InlineFormatString:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:StringSplitter:OFF</blockdb.errorprone>
         <!-- Picocli sets these fields before a command runs. -->
         <blockdb.nullaway>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blockdb -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ArgGroup,picocli.CommandLine.ParentCommand</blockdb.nullaway>
       </properties>
@@ -924,7 +925,7 @@
                       </excludes>
                     </bannedDependencies>
                     <!-- A library that needs a newer JDK than we promise is found here, not by a user. -->
-                    <enforceBytecodeVersion implementation="org.apache.maven.enforcer.rules.dependency.EnforceBytecodeVersion">
+                    <enforceBytecodeVersion>
                       <maxJdkVersion>${maven.compiler.release}</maxJdkVersion>
                       <ignoredScopes>
                         <ignoredScope>test</ignoredScope>

@@ -120,6 +120,7 @@ public final class MergingCursor implements EntryCursor {
      * Reverses the direction, by moving every child except the current one to the other side of the current entry. This
      * seeks instead of stepping, because entries may have been added to a child since it last moved.
      */
+    @SuppressWarnings("ReferenceEquality") // Cursors have no equality but their identity.
     private void reverseDirection(EntryCursor current) throws IOException {
         boolean toForward = !forward;
         byte[] key =

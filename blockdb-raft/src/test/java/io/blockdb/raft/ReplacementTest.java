@@ -56,7 +56,7 @@ final class ReplacementTest {
     @TempDir
     private Path root;
 
-    private enum Cause {
+    enum Cause {
         WIPED_DISK,
         NEW_ADDRESS,
         NEW_MACHINE

@@ -107,7 +107,7 @@ class DiffModelTest {
         try (ThreeShards shards = new ThreeShards(directory, options)) {
             shards.define(new Operation.CreateTable(TABLE, TablePolicy.VERSIONED, true));
             run(new Subject() {
-                /** The cut has the commit of a transaction, but not yet all its entries. */
+                // The cut has the commit of a transaction, but not yet all its entries.
                 @Override
                 public Cut write(WriteBatch batch) throws IOException {
                     shards.decide("t" + clock.get(), PartitionedBatch.of(shards.layout, batch));

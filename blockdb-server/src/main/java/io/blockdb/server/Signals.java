@@ -16,6 +16,7 @@ final class Signals {
      * @param name the signal's name without {@code SIG}, such as {@code TERM}
      * @return false if the handler cannot be installed on this system
      */
+    @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
     static boolean on(String name, Runnable action) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");

@@ -37,7 +37,7 @@ public record RestoreResult(
         this(report, lostEntries, lostValues, damagedObjects, missingKeys, ProtectionReport.NONE);
     }
 
-    /** Returns a copy with {@link #protections} replaced. */
+    /** Returns a copy with {@link #protections()} replaced. */
     public RestoreResult with(ProtectionReport found) {
         return new RestoreResult(report, lostEntries, lostValues, damagedObjects, missingKeys, found);
     }

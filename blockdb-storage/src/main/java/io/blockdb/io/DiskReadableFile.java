@@ -98,6 +98,7 @@ final class DiskReadableFile implements ReadableFile {
     }
 
     /** Reopens the channel after an interrupt has closed {@code broken}, unless another reader already has. */
+    @SuppressWarnings("ReferenceEquality") // Another thread may have replaced the channel already.
     private synchronized void reopen(FileChannel broken) throws IOException {
         if (closed) {
             throw new IOException("closed");

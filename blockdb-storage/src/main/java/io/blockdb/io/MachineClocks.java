@@ -46,10 +46,7 @@ interface MachineClocks {
             return System.nanoTime();
         }
 
-        /**
-         * Subtracts {@link System#nanoTime} from Linux's uptime. Only the uptime advances while the machine is
-         * suspended.
-         */
+        // Subtracts System.nanoTime from Linux's uptime. Only the uptime advances while the machine is suspended.
         @Override
         public long sleptNanos() throws IOException {
             String text = Files.readString(UPTIME, StandardCharsets.US_ASCII);

@@ -215,6 +215,7 @@ public final class LedgerBlock {
     }
 
     /** Returns an entry's value. If the value has its own frame, verifies that frame's checksum. */
+    @SuppressWarnings("ReferenceEquality") // Tests whether the values share the array of the frame.
     public StoredValue value(int index) throws CorruptionException {
         int leaf = leafOffsets[index];
         int length = BlockEntry.valueLength(frame, leaf);
@@ -334,6 +335,7 @@ public final class LedgerBlock {
      *
      * @return the block's approximate heap size in bytes
      */
+    @SuppressWarnings("ReferenceEquality") // Tests whether the values share the array of the frame.
     public int settle() throws CorruptionException {
         hash();
         byte[] values = smallValues();

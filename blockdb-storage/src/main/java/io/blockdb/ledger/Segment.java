@@ -354,6 +354,7 @@ final class Segment implements Closeable {
         return replaceMap(stale, mapPolicy);
     }
 
+    @SuppressWarnings("ReferenceEquality") // Another thread may have replaced the map already.
     private synchronized @Nullable MappedFile replaceMap(@Nullable MappedFile stale, @Nullable MapPolicy mapPolicy) {
         if (map == stale) {
             try {

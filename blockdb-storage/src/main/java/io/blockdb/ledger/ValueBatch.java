@@ -54,6 +54,7 @@ public final class ValueBatch {
      *
      * @param wanted locations for which {@link #accepts} is true, in the order in which they will be taken
      */
+    @SuppressWarnings("ReferenceEquality") // Adjacent values must lie in the same map.
     public void read(ValueLocation[] wanted, int number) throws IOException {
         next = 0;
         count = 0;

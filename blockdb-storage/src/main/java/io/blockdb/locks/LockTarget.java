@@ -92,6 +92,7 @@ public final class LockTarget implements Comparable<LockTarget> {
     }
 
     /** Compares two targets by table, and then by their exclusive upper bounds. */
+    @SuppressWarnings("ReferenceEquality") // The bounds are the same only if both are null.
     int compareEnd(LockTarget other) {
         int byTable = table.compareTo(other.table);
         if (byTable != 0) {

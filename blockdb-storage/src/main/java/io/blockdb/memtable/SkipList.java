@@ -290,6 +290,7 @@ final class SkipList {
      * Returns the number of the node that {@link #prefetch} has found for a key, or 0 if the key was not prefetched or
      * the node has been split since.
      */
+    @SuppressWarnings("ReferenceEquality") // The prefetched position belongs to this very array.
     private int prefetchedNode(byte[] key, int length) {
         PrefetchResult ahead = found;
         if (ahead == null || ahead.keys[ahead.next] != key || key.length != length) {

@@ -177,6 +177,7 @@ public final class Sstable implements Closeable {
      * Continues a get from a page at {@code height} (0 for a data page), reading the remaining pages without the page
      * cache.
      */
+    @SuppressWarnings("ReferenceEquality") // Tests whether the hit points into this very page.
     private @Nullable IndexHit getUncached(FrameRef frame, int height, byte[] indexKey, long sequence)
             throws IOException {
         SstablePage page = readOnce(kind(height), frame, BUFFERS.get());

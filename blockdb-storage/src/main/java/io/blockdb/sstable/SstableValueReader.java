@@ -112,6 +112,7 @@ final class SstableValueReader {
         decodedEnd = valueEnd;
     }
 
+    @SuppressWarnings("ReferenceEquality") // Tests whether the buffer was replaced.
     private void locate(byte[] newArray, int newOffset, int newLength) {
         if (array != newArray) {
             array = newArray; // Mostly unchanged in a scan, which then avoids the garbage collector's write barrier.

@@ -47,7 +47,7 @@ public enum Program {
     },
     /** It knows the folder of the server's programs, which Debian keeps off the PATH. */
     POSTGRESQL("postgresql", List.of("pg_config"), "--bindir") {
-        /** The client library brings pg_config too, without a server. */
+        // The client library brings pg_config too, without a server.
         @Override
         boolean works(Path program) throws IOException, InterruptedException {
             Process process = trialOf(program).start();

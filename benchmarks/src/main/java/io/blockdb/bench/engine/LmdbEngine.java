@@ -11,6 +11,7 @@ import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.GetOp;
+import org.lmdbjava.PutFlagSet;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
 
@@ -24,7 +25,7 @@ final class LmdbEngine implements Engine {
 
     private final Env<ByteBuffer> env;
     private final Dbi<ByteBuffer> entries;
-    private final PutFlags[] putFlags;
+    private final PutFlagSet putFlags;
     private final Queue<Reader> readers = new ConcurrentLinkedQueue<>();
     private final ThreadLocal<Reader> reader = ThreadLocal.withInitial(this::newReader);
     private final ThreadLocal<Buffers> buffers;
@@ -49,9 +50,13 @@ final class LmdbEngine implements Engine {
                 ? new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD, EnvFlags.MDB_NOMEMINIT}
                 : new EnvFlags[] {EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD, EnvFlags.MDB_NOSYNC, EnvFlags.MDB_WRITEMAP
                 };
-        this.putFlags = settings.ascending() ? new PutFlags[] {PutFlags.MDB_APPEND} : new PutFlags[0];
-        this.env = Env.create().setMapSize(MAP_SIZE).setMaxDbs(1).open(directory.toFile(), flags);
-        this.entries = env.openDbi("bench", DbiFlags.MDB_CREATE);
+        this.putFlags = settings.ascending() ? PutFlagSet.of(PutFlags.MDB_APPEND) : PutFlagSet.empty();
+        this.env = Env.builder().mapSize(MAP_SIZE).maxDbs(1).flags(flags).open(directory);
+        this.entries = env.dbiBuilder()
+                .name("bench")
+                .defaultComparator()
+                .flags(DbiFlags.MDB_CREATE)
+                .open();
         this.buffers = ThreadLocal.withInitial(() -> new Buffers(
                 ByteBuffer.allocateDirect(Dataset.KEY_SIZE), ByteBuffer.allocateDirect(settings.valueSize())));
     }

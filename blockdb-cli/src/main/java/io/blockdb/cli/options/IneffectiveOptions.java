@@ -153,6 +153,7 @@ public final class IneffectiveOptions {
      *
      * @throws UsageException if a list of trusted keys or required claims is empty
      */
+    @SuppressWarnings("ReferenceEquality") // Tests whether the last command is the root.
     public static List<String> warnings(ParseResult parsed, RootCommand root) {
         List<String> warnings = new ArrayList<>();
         Map<String, OptionSpec> given = new LinkedHashMap<>();

@@ -81,6 +81,7 @@ final class SettingOptions implements SettingValues {
      * @throws UsageException if the given value is invalid
      */
     @Override
+    @SuppressWarnings("ReferenceEquality") // The types of settings are singletons.
     public <T> T get(Setting<T> setting) {
         EffectiveSetting found = find(setting);
         if (found.source().isEmpty()) {

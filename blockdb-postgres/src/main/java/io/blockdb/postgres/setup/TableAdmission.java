@@ -462,7 +462,7 @@ public final class TableAdmission {
         FollowState state = writer.state();
         TableName predecessor = SchemaTables.predecessors(state, table.name()).stream()
                 .min(Comparator.comparing((TableName name) -> state.table(name).status() != TableState.Status.DROPPED)
-                        .thenComparing(name -> state.table(name).names().indexOf(table.name())))
+                        .thenComparingInt(name -> state.table(name).names().indexOf(table.name())))
                 .orElse(null);
         if (predecessor == null) {
             return false; // The table was renamed again since its name was looked up.

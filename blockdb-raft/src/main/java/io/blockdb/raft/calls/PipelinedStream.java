@@ -129,7 +129,7 @@ public final class PipelinedStream {
             return new ServerCall.Listener<>() {
                 private final List<byte[]> buffered = new ArrayList<>();
 
-                /** A future that completes once the responses to all requests so far have been sent or buffered. */
+                // A future that completes once the responses to all requests so far have been sent or buffered.
                 private CompletableFuture<?> allResponded = CompletableFuture.completedFuture(null);
 
                 @Override

@@ -72,10 +72,8 @@ public final class ShardHeader {
             return new SimpleForwardingServerCallListener<Q>(handler.startCall(call, headers)) {
                 private boolean refused;
 
-                /**
-                 * Rejects further messages once the replica is gone or replaced, because a stream can outlive its
-                 * replica.
-                 */
+                // Rejects further messages once the replica is gone or replaced, because a stream can outlive its
+                // replica.
                 @Override
                 public void onMessage(Q message) {
                     if (service.equals(services.get(shard)) || method.getType().clientSendsOneMessage()) {

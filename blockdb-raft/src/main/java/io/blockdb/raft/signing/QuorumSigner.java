@@ -97,6 +97,7 @@ public final class QuorumSigner {
      *
      * @param required how many signatures the caller needs. The result has fewer if only a majority can sign
      */
+    @SuppressWarnings("ReferenceEquality") // A later round may have replaced this one.
     public Checkpoint covering(BlockDb db, long blocks, int required) throws IOException {
         int members = group.peers().size();
         int signatures = required > members ? ALL : Math.max(required, members / 2 + 1);

@@ -28,6 +28,7 @@ final class DurableState {
     private static final int APPLIED_INDEX_AT = 24;
 
     /** The entries of each content that a sync has recorded. */
+    @SuppressWarnings("UndefinedEquals") // An unchanged file keeps its array.
     private static final Map<byte[], List<Entry>> PARSED = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final Set<Entry> log = new HashSet<>();

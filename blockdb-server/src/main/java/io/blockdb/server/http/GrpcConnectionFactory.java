@@ -87,9 +87,7 @@ final class GrpcConnectionFactory extends AbstractHTTP2ServerConnectionFactory i
                 return calls.apply(stream, frame);
             }
 
-            /**
-             * Closes an idle connection only if it has no calls in progress, because each call has its own timeouts.
-             */
+            // Closes an idle connection only if it has no calls in progress, because each call has its own timeouts.
             @Override
             public boolean onIdleTimeout(Session session) {
                 return session.getStreams().isEmpty();

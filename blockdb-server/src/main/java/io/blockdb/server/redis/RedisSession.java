@@ -128,6 +128,7 @@ final class RedisSession {
      * Runs a command. The future completes when the reply is in the reply buffer. It never fails, because failures
      * become error replies.
      */
+    @SuppressWarnings("ReferenceEquality") // DONE is a sentinel.
     CompletableFuture<?> run(RedisRequest request) {
         if (request.name().equals("post") || request.name().equals("host:")) {
             // Guard against cross-protocol attacks: a web page can make a browser send commands to this port in an HTTP

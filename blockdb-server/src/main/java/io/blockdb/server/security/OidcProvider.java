@@ -55,7 +55,7 @@ public record OidcProvider(String authorizationEndpoint, String tokenEndpoint, J
 
     private static Map<String, Object> read(String address) throws IOException, ParseException {
         DefaultResourceRetriever retriever = new DefaultResourceRetriever(TIMEOUT_MILLIS, TIMEOUT_MILLIS, BYTES_MAX) {
-            /** Disables redirects, which could lead to a URL that was not validated. */
+            // Disables redirects, which could lead to a URL that was not validated.
             @Override
             protected HttpURLConnection openHTTPConnection(URL url) throws IOException {
                 HttpURLConnection connection = super.openHTTPConnection(url);

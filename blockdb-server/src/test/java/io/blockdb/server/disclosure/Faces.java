@@ -96,7 +96,7 @@ final class Faces implements AutoCloseable {
         String called = words[0] + " " + words[1];
         return routes.stream()
                 .filter(route -> called.matches(route.replace("{index}", ".+").replaceAll("\\{\\w+}", "[^/]+")))
-                .max(Comparator.comparing(
+                .max(Comparator.comparingInt(
                         route -> route.replaceAll("\\{\\w+}", "").length()))
                 .orElse(called);
     }

@@ -16,6 +16,7 @@ class ShardedRedisTest extends RedisServerTest {
     @Test
     @Tag("full")
     @Override
+    @SuppressWarnings("JUnitMethodInvoked") // Repeats inherited tests.
     void takesMoreKeysThanABatchHolds() throws IOException {
         super.takesMoreKeysThanABatchHolds();
     }
@@ -23,6 +24,7 @@ class ShardedRedisTest extends RedisServerTest {
     @Test
     @Tag("full")
     @Override
+    @SuppressWarnings("JUnitMethodInvoked") // Repeats inherited tests.
     void anErasureReachesTheCopiesThatExpireMade() throws IOException {
         super.anErasureReachesTheCopiesThatExpireMade();
     }

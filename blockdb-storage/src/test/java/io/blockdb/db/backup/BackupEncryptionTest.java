@@ -186,7 +186,7 @@ class BackupEncryptionTest {
                 byte[] object = scene.bucket.content(name);
                 byte[] neighbour = needed.stream()
                         .filter(other -> !other.equals(name) && other.contains("packs/") == name.contains("packs/"))
-                        .min(Comparator.comparing(
+                        .min(Comparator.comparingInt(
                                 other -> -Arrays.mismatch(other.getBytes(UTF_8), name.getBytes(UTF_8))))
                         .map(scene.bucket::content)
                         .orElseThrow();

@@ -33,7 +33,7 @@ class AnomaliesTest {
     private static final TableName T = TableName.of("accounts");
 
     /** A client that reads and writes, and at the end keeps or drops what it did. */
-    private interface Client {
+    interface Client {
         @Nullable
         String get(String key) throws IOException;
 
@@ -125,11 +125,11 @@ class AnomaliesTest {
     /** Runs clients in one order and returns whether the anomaly showed. The keys x and y begin with 0. */
     @Immutable
     @FunctionalInterface
-    private interface Schedule {
+    interface Schedule {
         boolean shows(List<Client> clients) throws IOException;
     }
 
-    private enum Anomaly {
+    enum Anomaly {
         /** Two clients write both keys, and one key of each survives. */
         DIRTY_WRITE(clients -> {
             clients.get(0).put("x", "1");

@@ -26,6 +26,7 @@ final class ShardConformanceTest extends ConformanceContract {
     @Override
     @Test
     @Tag("soak")
+    @SuppressWarnings("JUnitMethodInvoked") // Repeats inherited tests.
     void commandLine() throws Exception {
         super.commandLine();
     }
@@ -34,6 +35,7 @@ final class ShardConformanceTest extends ConformanceContract {
     @Override
     @Test
     @Tag("soak")
+    @SuppressWarnings("JUnitMethodInvoked") // Repeats inherited tests.
     void console() throws Exception {
         super.console();
     }

@@ -133,6 +133,7 @@ class FollowNewDatabaseTest extends FollowFixture {
 
     @Test
     @Tag("full")
+    @SuppressWarnings("JUnitMethodInvoked") // Repeats other tests in this setting.
     void importedTransactionsAndErasedRowsBehaveTheSameWithShards() throws Exception {
         shards = 3;
         anImportedTransactionIsNotShownWithTheValuesOfTheImport();

@@ -99,6 +99,7 @@ class FollowReadingTest extends FollowFixture {
 
     @Test
     @Tag("full")
+    @SuppressWarnings("JUnitMethodInvoked") // Repeats other tests in this setting.
     void transactionsAndSourceTimesAreShownWithShards() throws Exception {
         useShards();
         aTransactionIsShownAcrossItsTables();

@@ -2,6 +2,7 @@ package io.blockdb.server.http.routes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
@@ -68,6 +69,7 @@ class ProvedSpeedTest {
         return key(ThreadLocalRandom.current().nextLong(ENTRIES));
     }
 
+    @FormatMethod
     private static void print(String format, Object... figures) {
         System.out.println(String.format(Locale.ROOT, format, figures));
     }

@@ -1,6 +1,7 @@
 // Parses and checks public keys ("verifier keys"), signed checkpoints, and consistency proofs ("growth").
 
 import { base64, EMPTY_HASH, equal, hex, mustBePlain, sha256 } from "./bytes.js";
+import { isSafeKey, verifyEd25519 } from "./ed25519.js";
 import { hashesOf, numberOf, StrictJson } from "./json.js";
 import { must, Refused, Unreadable } from "./refused.js";
 import { growsInto } from "./tree.js";
@@ -26,18 +27,6 @@ import { growsInto } from "./tree.js";
  */
 
 const SIGNATURES_MAX = 64;
-const FIELD_PRIME = 2n ** 255n - 19n;
-/**
- * The y coordinates of the Ed25519 points of small order (dividing 8). Anybody can forge signatures for such a public
- * key.
- */
-const SMALL_ORDER = [
-  0n,
-  1n,
-  FIELD_PRIME - 1n,
-  0x7a03ac9277fdc74ec6cc392cfa53202a0f67100d760b3cba4fd84d3d706a17c7n,
-  0x05fc536d880238b13933c6d305acdfd5f098eff289f4c345b027b2c28f95e826n,
-];
 
 /**
  * Parses a ledger's public key of the form `name+key_id+base64`, whose name must end with a ledger id.
@@ -102,8 +91,7 @@ export async function parseNoteKey(text, type) {
   must(typed.length === 33 && typed[0] === type, `a verifier key is not an Ed25519 key of 32 bytes and type ${type}`);
   const digest = await sha256(new TextEncoder().encode(name + "\n"), typed);
   must(hex(digest).startsWith(id), "a verifier key was changed: its id does not match");
-  const y = BigInt("0x" + hex(typed.slice(1).reverse())) & (2n ** 255n - 1n);
-  must(y < FIELD_PRIME && !SMALL_ORDER.includes(y), "a verifier key is not a safe Ed25519 key");
+  must(isSafeKey(typed.subarray(1)), "a verifier key is not a safe Ed25519 key");
   return { name, id, bytes: typed.slice(1) };
 }
 
@@ -167,9 +155,8 @@ export async function isSigned(key, text, signature) {
     return true;
   }
   try {
-    const imported = await crypto.subtle.importKey("raw", key.bytes.slice(), { name: "Ed25519" }, false, ["verify"]);
     const copy = signature.slice();
-    const valid = await crypto.subtle.verify({ name: "Ed25519" }, imported, copy, new TextEncoder().encode(text));
+    const valid = await verifyEd25519(key.bytes, new TextEncoder().encode(text), copy);
     if (valid) {
       lastSigned.set(key, { text, signature: copy });
     }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.LedgerKey;
+import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.group.GroupMembers;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.MemberStatus;
@@ -189,6 +190,8 @@ final class ReplacementTest {
 
         b.remove("c");
         await("the key of c is retired", () -> signers(b).equals(Set.of("a", "b")));
+        // This leaves b with a failed connection to that address, which must not make the next attempt fail.
+        assertThrows(MemberRefusedException.class, () -> b.add("c", members.address("c")));
         RaftMember c = joinThroughA();
         await(c::waitingFor, reason -> reason.isEmpty() || reason.contains("takes it back"));
         b.awaitCurrent().join();

@@ -40,6 +40,7 @@ public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     private static final long RETRY_MILLIS = 50;
+    private static final long CONNECT_MILLIS = 2_000;
 
     /** How long the shard balancer does not return leadership that this member has yielded. */
     private static final long YIELD_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -133,7 +134,7 @@ public final class Membership {
             throw new MemberRefusedException(raftAddress + " is the address of member '" + addressOwner + "'");
         }
         MemberInfo own = peerDirectory.self();
-        MemberInfo newcomer = peerDirectory.infoAt(raftAddress);
+        MemberInfo newcomer = awaitInfoAt(raftAddress);
         if (newcomer == null) {
             String refusal = peerDirectory.refusalAt(raftAddress);
             throw new MemberRefusedException(
@@ -164,6 +165,20 @@ public final class Membership {
             calls.pause(RETRY_MILLIS);
         }
         awaitCurrent();
+    }
+
+    /**
+     * Requests the status of the server at an address, and retries for two seconds. After an earlier connection to that
+     * address has failed, calls fail at once until the channel has reconnected, even if the server is running by now.
+     */
+    private @Nullable MemberInfo awaitInfoAt(String raftAddress) throws IOException {
+        long deadline = config.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(CONNECT_MILLIS);
+        MemberInfo info = peerDirectory.infoAt(raftAddress);
+        while (info == null && config.clock().nanos() - deadline < 0) {
+            calls.pause(RETRY_MILLIS);
+            info = peerDirectory.infoAt(raftAddress);
+        }
+        return info;
     }
 
     private static String unreachable(String nodeId, String raftAddress) {

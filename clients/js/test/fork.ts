@@ -9,7 +9,7 @@ import { all, Front, problem } from "./support.js";
 
 /** Writes to a server until its signed history has this many blocks. */
 async function grow(db: BlockDb, size: number): Promise<void> {
-  for (let height = 0; height + 1 < size; ) {
+  for (let height = 0; height + 1 < size;) {
     ({ height } = await db.put(crypto.randomUUID(), "filler"));
   }
   await db.put(`${size}`, "last").then(() => db.get(`${size}`));

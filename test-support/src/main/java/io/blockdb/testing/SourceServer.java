@@ -77,7 +77,7 @@ public record SourceServer(String url, Closeable process) implements Closeable {
                 "--socket=socket --bind-address=127.0.0.1 --port=" + port + " --skip-grant-tables");
         awaitLine(process, folder, "ready for connections");
         return new SourceServer(
-                "jdbc:mariadb://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true",
+                "jdbc:mariadb://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true&sslMode=disable",
                 () -> process.destroyForcibly().onExit().join());
     }
 

@@ -292,7 +292,7 @@ export class Listing {
   async *#provedBackwards(states, pageSize) {
     let { table, at, sinceExpired, signal } = this.#asked(pageSize);
     const { from, to: end } = boundsOf(this.#query.prefix);
-    for (let to = end, more = true; more; ) {
+    for (let to = end, more = true; more;) {
       const hints = new Pager(
         this.#page.db.scan({ table, at, sinceExpired, from, to, reverse: true, pageSize: pageSize + 1, signal }),
       );

@@ -110,7 +110,7 @@ final class Disaster {
         database.lose(holders);
         Machine survivor = database.oldest();
         assertFalse(Files.exists(survivor.data().resolve("shards/1")), "a replica of shard 1 has survived");
-        survivor.stop();
+        survivor.stopWithIncompleteBackup();
         boolean mayBeAnchored = Instant.now().isAfter(safe.plus(ANCHORS_WAIT));
         waitForNewMachines();
         Printout advice = operator.restoreShard(survivor, List.of(holders.get(0).name, holders.get(1).name));

@@ -76,6 +76,14 @@ final class Machine {
         assertEquals(0, server.waitFor(), "the exit code of the server, see " + folder + ".log");
     }
 
+    /** The server exits with code 3 if it has acknowledged one of the writes that the backup lacks. */
+    void stopWithIncompleteBackup() throws InterruptedException, IOException {
+        server.destroy();
+        int code = server.waitFor();
+        int expected = wholeLog().says("the final upload has not succeeded") ? 3 : 0;
+        assertEquals(expected, code, "the exit code of the server, see " + folder + ".log");
+    }
+
     /** Cuts the power, and does not wait until the process is gone. */
     void beginToKill() {
         if (server != null) {

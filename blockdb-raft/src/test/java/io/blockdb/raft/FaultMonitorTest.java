@@ -108,11 +108,7 @@ class FaultMonitorTest {
             String name = members.follower();
             put(members.database(name), "before");
             RaftServer.Division division = members.division(name);
-            Path file = division.getRaftStorage()
-                    .getStorageDir()
-                    .getCurrentDir()
-                    .toPath()
-                    .resolve("raft-meta.conf");
+            Path file = configurationFile(members, name);
             Files.write(file, new byte[0]);
 
             members.purgeLog(name);
@@ -129,12 +125,7 @@ class FaultMonitorTest {
         try (Members members = Members.formedWithStableLeader(root)) {
             members.awaitSettled();
             String name = members.follower();
-            Path current = members.division(name)
-                    .getRaftStorage()
-                    .getStorageDir()
-                    .getCurrentDir()
-                    .toPath();
-            Path applied = current.resolve("raft-meta.conf");
+            Path applied = configurationFile(members, name);
             byte[] whole = Files.readAllBytes(applied);
 
             members.member(name).group().restart(() -> Files.write(applied, Arrays.copyOf(whole, whole.length / 2)));
@@ -142,7 +133,7 @@ class FaultMonitorTest {
 
             members.stop(name);
             Files.write(applied, new byte[0]);
-            Files.write(current.resolve("raft-meta.bootstrap"), new byte[0]);
+            Files.write(applied.resolveSibling("raft-meta.bootstrap"), new byte[0]);
             members.start(name);
             put(members.database(name), "after empty files");
 
@@ -150,6 +141,39 @@ class FaultMonitorTest {
                     3, members.division(name).getRaftConf().getCurrentPeers().size());
             members.assertIdentical();
         }
+    }
+
+    /** The log no longer has a configuration entry, and the leader stays, so no election writes a new one. */
+    @Test
+    void aMemberServesAgainAfterItsConfigurationFileIsCorruptedBehindAPurgedLog() throws IOException {
+        try (Members members = Members.formedWithStableLeader(root)) {
+            members.awaitSettled();
+            String leader = members.leader();
+            String name = members.follower();
+            long term = members.member(leader).group().term();
+            for (String round : List.of("first", "second")) {
+                members.purgeLog(name);
+                Path file = configurationFile(members, name);
+                members.stop(name);
+                Files.write(file, new byte[0]);
+                put(members.database(leader), "during the " + round + " stop");
+                members.start(name);
+
+                put(members.database(name), "after the " + round + " start");
+                assertEquals(3, members.member(name).group().peers().size());
+            }
+            assertEquals(term, members.member(leader).group().term(), "an election has hidden the fault");
+            members.assertIdentical();
+        }
+    }
+
+    private static Path configurationFile(Members members, String name) {
+        return members.division(name)
+                .getRaftStorage()
+                .getStorageDir()
+                .getCurrentDir()
+                .toPath()
+                .resolve("raft-meta.conf");
     }
 
     @Test

@@ -462,6 +462,7 @@ public final class Membership {
         assert Thread.holdsLock(this) : "one change at a time";
         RaftPeer newcomer = ReplicationGroup.peer(change.peerId(), change.raftAddress());
         if (before.voters().contains(newcomer)) {
+            repeatConfigurationIfLost(before, newcomer);
             return;
         }
         RaftPeer known = before.find(change.nodeId());
@@ -491,6 +492,24 @@ public final class Membership {
         }
         assert members.voters().stream().noneMatch(voter -> sharesNameOrAddress(voter, change)) : members;
         group.setMembers(members, members.withVoter(newcomer));
+    }
+
+    /**
+     * Commits the unchanged configuration again if a voter has none, although it has applied the newest configuration
+     * entry. That voter has lost its configuration file after the entry was purged from its log. It asks to be added
+     * like a joining server, and would otherwise not learn the members before the next election.
+     */
+    private void repeatConfigurationIfLost(GroupMembers members, RaftPeer voter) throws IOException {
+        MemberInfo info = peerDirectory.fetchInfo(voter);
+        if (info != null
+                && info.members().isEmpty()
+                && info.details().appliedIndex() >= group.logState().configuration()) {
+            LOG.info(
+                    "{} has lost the configuration of {}, which is committed again",
+                    voter,
+                    GroupIds.name(group.shard()));
+            group.setMembers(members, members);
+        }
     }
 
     private static boolean sharesNameOrAddress(RaftPeer voter, MembershipChange change) {

@@ -25,15 +25,21 @@ public final class ConfigurationFiles {
      * precede each start.
      *
      * <p>A failed write, as on a full disk, leaves either file empty or torn, and Ratis then refuses to start. The log
-     * still has the entry that was being stored ({@link DurableStateMachine#storeMembers}). The bootstrap file is
-     * always deleted, because Ratis also refuses a restart with other members than it names, and the members can change
-     * between two restarts of a joining server.
+     * normally still has the entry that was being stored ({@link DurableStateMachine#storeMembers}). If the file was
+     * corrupted after a purge, the member starts without a configuration, and gets it from the leader
+     * ({@code Membership#repeatConfigurationIfLost}).
+     *
+     * <p>The bootstrap file is always deleted, because Ratis also refuses a restart with other members than it names,
+     * and the members can change between two restarts of a joining server.
      */
     public static void deleteUnusable(Path log) throws IOException {
         Files.deleteIfExists(log.resolve(BOOTSTRAP));
         Path applied = log.resolve(APPLIED);
         if (Files.exists(applied) && !isConfigurationEntry(Files.readAllBytes(applied))) {
-            LOG.warn("deleting {}, which is empty or corrupt. The members are read from the Raft log", applied);
+            LOG.warn(
+                    "deleting {}, which is empty or corrupt. The members are read from the Raft log, or else from the"
+                            + " leader. If the other members cannot elect one, use 'cluster recover'",
+                    applied);
             Files.delete(applied);
         }
     }

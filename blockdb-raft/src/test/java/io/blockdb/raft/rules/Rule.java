@@ -4,7 +4,7 @@ package io.blockdb.raft.rules;
 enum Rule {
     /** A follower confirms an entry only if that entry and all before it are durable there. */
     CONFIRMED_IS_DURABLE,
-    /** A follower keeps what it has confirmed, until the leader of a later term sends it entries. */
+    /** A follower keeps what it has confirmed, until the leader of a later term sends it entries or it is removed. */
     CONFIRMED_STAYS,
     /** A member does not both confirm an entry and vote in a later term for a candidate that lacks it. */
     VOTE_RESPECTS_CONFIRMED,

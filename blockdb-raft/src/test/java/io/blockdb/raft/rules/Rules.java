@@ -55,6 +55,17 @@ final class Rules {
             return voters.computeIfAbsent(id, unused -> new Voter());
         }
 
+        /** Whether the newest committed configuration lacks an id, in its old and its new voters. */
+        boolean excludes(String id) {
+            for (var known : configurations.descendingMap().entrySet()) {
+                if (known.getKey().equals(committed.get(known.getKey().index()))) {
+                    return !ids(known.getValue().getPeersList()).contains(id)
+                            && !ids(known.getValue().getOldPeersList()).contains(id);
+                }
+            }
+            return false;
+        }
+
         /** The first entry at or before one that a member would lack after a power failure; null if there is none. */
         Entry lacking(DurableState state, Entry last) {
             Entry lacking = null;
@@ -202,7 +213,8 @@ final class Rules {
             voter.newestLeader = request.getLeaderTerm();
             voter.confirmed = null;
         }
-        if (voter.confirmed != null && follower.has(id)) {
+        // A removed member deletes its log, and a delayed request may reach it afterwards.
+        if (voter.confirmed != null && follower.has(id) && !group(name).excludes(id)) {
             Entry lacking = group(name).lacking(follower.disk().stateOf(name), voter.confirmed);
             check(Rule.CONFIRMED_STAYS, lacking == null, () -> follower + " has confirmed and then lost " + lacking);
         }

@@ -81,6 +81,29 @@ final class RulesTest {
     }
 
     @Test
+    void aRemovedMemberMayDeleteItsLog() throws IOException {
+        commitSecond();
+        Entry removal = new Entry(1, 2);
+        sendMembers(a, SECOND, removal, id(a), id(c));
+        store(a, 1, a, FIRST, SECOND, removal);
+        store(c, 1, a, FIRST, SECOND, removal);
+        rules.committed(a, GROUP.toString(), removal, true);
+        store(b, 1, a);
+        send(a, b, SECOND, removal);
+        assertViolated();
+    }
+
+    @Test
+    void aMemberDeletesItsLogBeforeItsRemovalIsCommitted() throws IOException {
+        commitSecond();
+        Entry removal = new Entry(1, 2);
+        sendMembers(a, SECOND, removal, id(a), id(c));
+        store(b, 1, a);
+        send(a, b, SECOND, removal);
+        assertViolated(Rule.CONFIRMED_STAYS);
+    }
+
+    @Test
     void onlyTheLeaderHasACommit() {
         rules.committed(a, GROUP.toString(), SECOND, true);
         assertViolated(Rule.COMMIT_IS_DURABLE);

@@ -831,13 +831,13 @@
   <profiles>
     <!-- The format, the rules for dependencies, and Error Prone and NullAway inside javac. These two need .mvn/jvm.config,
          because javac runs in Maven's own JVM. Warnings are errors here as well (-Werror); the checks switched off are
-         matters of taste, or against the house rules: records may hold arrays (copied at the API's edge), a long format is a
-         named constant, and a method that builds a list may return List.of() early. -->
+         matters of taste, or against the house rules: records may hold arrays (copied at the API's edge), and a long format
+         is a named constant. -->
     <profile>
       <id>lint</id>
       <properties>
         <!-- InvalidBlockTag does not know @hidden, and doclint checks the tags anyway. -->
-        <blockdb.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:AssignmentExpression:OFF -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:InlineFormatString:OFF -Xep:MissingSummary:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:StringSplitter:OFF</blockdb.errorprone>
+        <blockdb.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:AssignmentExpression:OFF -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:InlineFormatString:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:StringSplitter:OFF</blockdb.errorprone>
         <!-- Picocli sets these fields before a command runs. -->
         <blockdb.nullaway>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blockdb -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ArgGroup,picocli.CommandLine.ParentCommand</blockdb.nullaway>
       </properties>

@@ -8,6 +8,7 @@ import io.blockdb.client.rows.RowChange;
 import io.blockdb.db.JsonObjects;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +63,7 @@ record RowTransaction(Author author, Instant time, List<RowChange> changes, Map<
         int half = changes.size() / 2;
         List<byte[]> parts = new ArrayList<>(with(changes.subList(0, half)).encode(reason));
         parts.addAll(with(changes.subList(half, changes.size())).encode(reason));
-        return parts;
+        return Collections.unmodifiableList(parts);
     }
 
     private RowTransaction with(List<RowChange> some) {

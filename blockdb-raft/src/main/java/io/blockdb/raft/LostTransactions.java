@@ -22,6 +22,7 @@ import io.blockdb.service.NotServedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -108,7 +109,7 @@ final class LostTransactions {
             while (all.size() < ids.size()) {
                 all.addAll(holders.get(shard).remains(shard, ids.subList(all.size(), ids.size()), entries));
             }
-            return all;
+            return Collections.unmodifiableList(all);
         } catch (NotServedException e) {
             LOG.debug("the server with shard {} does not describe transactions", shard, e);
             return List.of();

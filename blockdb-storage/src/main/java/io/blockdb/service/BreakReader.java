@@ -121,7 +121,7 @@ public final class BreakReader {
             for (BlockDb db : shards) {
                 snapshots.add(new LocalStore(() -> db).moment(in(snapshots.size(), at)));
             }
-            return snapshots;
+            return Collections.unmodifiableList(snapshots);
         }
 
         private ReadPoint in(int shard, ReadPoint at) {
@@ -341,7 +341,7 @@ public final class BreakReader {
         if (relayed) {
             records.ofRelays().forEach(collect);
         }
-        return tables;
+        return Collections.unmodifiableMap(tables);
     }
 
     private List<TableName> createdTables(Predicate<String> wanted) throws IOException {

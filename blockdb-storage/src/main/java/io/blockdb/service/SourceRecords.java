@@ -532,7 +532,7 @@ public final class SourceRecords {
                     }
                 }
             }
-            return fields;
+            return Collections.unmodifiableMap(fields);
         } catch (IOException noJson) {
             return Map.of();
         }

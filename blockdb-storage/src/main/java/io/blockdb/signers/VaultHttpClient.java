@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -157,7 +158,7 @@ final class VaultHttpClient {
                     values.put(parser.getParsingContext().pathAsPointer().toString(), parser.getText());
                 }
             }
-            return values;
+            return Collections.unmodifiableMap(values);
         } catch (IOException e) {
             return Map.of();
         }

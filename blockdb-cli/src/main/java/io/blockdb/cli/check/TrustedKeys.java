@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -160,7 +161,7 @@ public final class TrustedKeys {
         if (keys.isEmpty() && !written.isEmpty()) {
             throw new UsageException(option + ": there is no verifier key in it");
         }
-        return keys;
+        return Collections.unmodifiableList(keys);
     }
 
     private static List<VerifierKey> keysIn(String option, String text) {

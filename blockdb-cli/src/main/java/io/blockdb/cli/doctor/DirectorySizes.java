@@ -7,6 +7,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +52,7 @@ public record DirectorySizes(long ledger, long index, long newest) {
                 files.add(file);
             }
         }
-        return files;
+        return Collections.unmodifiableList(files);
     }
 
     private static @Nullable BasicFileAttributes attributes(Path path) throws IOException {

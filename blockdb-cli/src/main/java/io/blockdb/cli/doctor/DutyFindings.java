@@ -9,6 +9,7 @@ import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -34,7 +35,7 @@ final class DutyFindings {
                             .map(Health.ReportedDuty::of)
                             .toList(),
                     ADVICE));
-            return findings;
+            return Collections.unmodifiableList(findings);
         } catch (IOException e) {
             return List.of();
         }

@@ -166,7 +166,7 @@ public final class IneffectiveOptions {
             last = level;
         }
         if (given.isEmpty() || last == parsed || last.commandSpec().userObject() instanceof CommandGroup) {
-            return warnings;
+            return Collections.unmodifiableList(warnings);
         }
         String command = last.commandSpec()
                 .qualifiedName()
@@ -189,7 +189,7 @@ public final class IneffectiveOptions {
                 }
             }
         }
-        return warnings;
+        return Collections.unmodifiableList(warnings);
     }
 
     /**

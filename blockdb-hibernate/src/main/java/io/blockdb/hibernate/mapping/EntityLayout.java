@@ -5,6 +5,7 @@ import java.lang.reflect.AnnotatedElement;
 import java.math.BigInteger;
 import java.time.LocalDate;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -226,7 +227,7 @@ public final class EntityLayout {
         List<String> texts = new ArrayList<>();
         part.breakDownJdbcValues(
                 id, (position, value, column) -> texts.add(text(value, column.getJdbcMapping())), null);
-        return texts;
+        return Collections.unmodifiableList(texts);
     }
 
     @SuppressWarnings("EnumOrdinal") // The mapping stores the ordinal in the column.

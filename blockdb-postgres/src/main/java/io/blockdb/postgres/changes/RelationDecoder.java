@@ -115,7 +115,7 @@ final class RelationDecoder {
             }
         }
         pendingRelations.clear();
-        return partitions;
+        return Collections.unmodifiableList(partitions);
     }
 
     /**

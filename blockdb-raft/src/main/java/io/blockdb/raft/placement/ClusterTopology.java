@@ -3,6 +3,7 @@ package io.blockdb.raft.placement;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.calls.Voter;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -94,7 +95,7 @@ public record ClusterTopology(List<Voter> members, List<ReplicaStatus> replicas)
                         fit ? "" : next.nodeId() + " cannot lead it now, or has just transferred leadership"));
             }
         }
-        return moves;
+        return Collections.unmodifiableList(moves);
     }
 
     private Voter member(String nodeId) {

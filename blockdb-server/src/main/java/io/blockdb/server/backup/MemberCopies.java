@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -190,7 +191,7 @@ public final class MemberCopies {
                 unresponsive.add(member);
             }
         });
-        return unresponsive;
+        return Collections.unmodifiableSet(unresponsive);
     }
 
     private boolean mergeResponse(String member, String response) {

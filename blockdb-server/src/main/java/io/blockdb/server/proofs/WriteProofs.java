@@ -23,6 +23,7 @@ import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -165,7 +166,7 @@ public final class WriteProofs {
                 Objects.requireNonNull(outcomeEntry.decision()).parts()) {
             used.add(all.layout().shardOf(part.ledger()));
         }
-        return used;
+        return Collections.unmodifiableList(used);
     }
 
     /**

@@ -19,6 +19,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -332,7 +333,7 @@ final class SimulatedDestination {
         for (String name : files.list(path)) {
             found.addAll(filesBelow(files, path.resolve(name)));
         }
-        return found;
+        return Collections.unmodifiableList(found);
     }
 
     /** The names of the objects or files of which any version contains some bytes. */

@@ -166,7 +166,7 @@ final class BucketCleaner {
             }
             replaced.add(version);
         }
-        return replaced;
+        return Collections.unmodifiableList(replaced);
     }
 
     /**

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -280,7 +281,7 @@ final class PackStore {
             found.add(packs.get(middle));
         }
         found.addAll(search(packs.subList(middle + 1, packs.size()), numbers, measure, from, high));
-        return found;
+        return Collections.unmodifiableList(found);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.blockdb.db.find;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,7 +91,7 @@ public record WhereClause(String text, List<FieldRange> ranges, List<Expression>
             parts.add(new Part(text.substring(begin, in.position()).strip(), test));
         } while (in.take("and"));
         if (in.atEnd()) {
-            return parts;
+            return Collections.unmodifiableList(parts);
         }
         in = new QueryTokenizer(text);
         Expression whole = disjunction(in, 0);

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
@@ -96,7 +97,7 @@ public final class AnchorSlots {
                 notes.add(note);
             }
         }
-        return notes;
+        return Collections.unmodifiableList(notes);
     }
 
     /** Returns the numbers of the pages that are corrupt or partly written. The list is empty for a version 1 file. */

@@ -5,6 +5,7 @@ import io.blockdb.base.TableName;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
@@ -290,7 +291,7 @@ public final class DeadRanges {
             }
         }
         if (joined.size() <= RANGES_MAX / 2) {
-            return joined;
+            return Collections.unmodifiableList(joined);
         }
         return joined.stream()
                 .sorted(Comparator.comparingLong(Range::keys).reversed())

@@ -11,6 +11,7 @@ import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +190,6 @@ final class LedgerChunk {
             }
             entries.add(entry);
         }
-        return entries;
+        return Collections.unmodifiableList(entries);
     }
 }

@@ -226,7 +226,7 @@ final class CommandLineDriver implements Driver {
         if (question.call().equals("history")) {
             Collections.reverse(rows);
         }
-        return rows;
+        return Collections.unmodifiableList(rows);
     }
 
     /** A success promises that each remembered key was named or shown, and that the saved file proves the printed value. */

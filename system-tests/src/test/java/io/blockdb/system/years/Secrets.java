@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -99,7 +100,7 @@ final class Secrets {
                     }
                 }
             }
-            return files;
+            return Collections.unmodifiableMap(files);
         } catch (NoSuchFileException deletedByTheServer) {
             return Map.of();
         }

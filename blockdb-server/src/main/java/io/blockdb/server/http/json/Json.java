@@ -13,6 +13,7 @@ import io.blockdb.service.ReadNotes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -143,7 +144,7 @@ public final class Json {
         }
         Map<String, Object> fields = new TreeMap<>(Map.of("breaks", notes.breaks(), "warnings", notes.expiry()));
         fields.values().remove(List.of());
-        return fields;
+        return Collections.unmodifiableMap(fields);
     }
 
     private static void value(JsonGenerator json, Object value) throws IOException {

@@ -84,4 +84,13 @@ public record Volumes(FileSystem fileSystem, Path root, Path ledger) {
             }
         }
     }
+
+    /**
+     * Returns whether a failure is the operating system's report of a full disk or an exhausted quota. Java exposes
+     * only its text, so a translated report is not recognised.
+     */
+    public static boolean isOutOfSpace(Throwable failure) {
+        String message = String.valueOf(failure.getMessage());
+        return message.contains("No space left on device") || message.contains("Disk quota exceeded");
+    }
 }

@@ -74,8 +74,7 @@ final class DiskSpaceGuard {
      * message may be localised, so this also checks the free space.
      */
     static boolean wasFull(FileSystem fileSystem, Path file, long needed, IOException failure) {
-        String message = String.valueOf(failure.getMessage());
-        if (message.contains("No space left on device") || message.contains("Disk quota exceeded")) {
+        if (Volumes.isOutOfSpace(failure)) {
             return true;
         }
         try {

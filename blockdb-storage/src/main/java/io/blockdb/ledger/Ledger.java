@@ -9,6 +9,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.Volumes;
 import io.blockdb.memory.CacheGroup;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.segments.ErasedSpace;
@@ -21,6 +22,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The hash chain of blocks, which is also the database's write-ahead log (WAL). Appends blocks to segment files, and
@@ -35,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * thread may call {@link #sync} and read.
  */
 public final class Ledger implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Ledger.class);
+
     private final Environment environment;
     private final Path directory;
     private final LedgerOptions options;
@@ -655,12 +660,30 @@ public final class Ledger implements AutoCloseable {
         try {
             LedgerPoint end = head;
             if (!options.readOnly() && last.failure() == null && end != null && !end.equals(recordedHead)) {
-                recordHead();
-                tree().record(end);
+                sync();
+                recordCleanClose(end);
             }
             last.cutAhead();
         } finally {
             abandon();
+        }
+    }
+
+    /**
+     * Writes the {@code HEAD} file, unless the disk is full. The blocks are already synced, so a failed close would
+     * make the caller repeat writes that are durable. Without the new file, the next open recovers as after a crash.
+     */
+    private void recordCleanClose(LedgerPoint end) throws IOException {
+        try {
+            synchronized (recordLock) {
+                HeadFormat.write(environment.fileSystem(), directory, end);
+            }
+            tree().record(end);
+        } catch (IOException e) {
+            if (!Volumes.isOutOfSpace(e)) {
+                throw e;
+            }
+            LOG.warn("all writes are synced, but the disk is too full to record the clean close: {}", e.getMessage());
         }
     }
 

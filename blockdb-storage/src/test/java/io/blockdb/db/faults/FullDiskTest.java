@@ -17,6 +17,7 @@ import io.blockdb.db.fixtures.Quiet;
 import io.blockdb.db.fixtures.Workload;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
+import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -152,6 +153,24 @@ class FullDiskTest {
             assertThere(db, written + 1);
         }
         files.assertNoOpenFiles();
+    }
+
+    /** A command closes the database before it reports success, so a failed close would deny a durable write. */
+    @Test
+    void closeSucceedsIfOnlyItsRecordDoesNotFit() throws IOException {
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
+            db.put(key(0), value());
+        }
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
+            db.put(key(1), value());
+            disk.setUsableSpace(0);
+        }
+        disk.assertNoOpenFiles();
+        MemoryFileSystem afterPowerFailure = disk.crashClone(UnsyncedPolicy.DROP_ALL, random);
+        afterPowerFailure.setUsableSpace(10_000_000);
+        try (BlockDb db = BlockDb.open(Workload.ROOT, Workload.options(afterPowerFailure, 3))) {
+            assertThere(db, 2);
+        }
     }
 
     @Test

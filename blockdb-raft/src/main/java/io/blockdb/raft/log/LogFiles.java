@@ -2,6 +2,7 @@ package io.blockdb.raft.log;
 
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.FileSystem;
+import io.blockdb.io.Volumes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,19 +21,21 @@ public final class LogFiles {
     private LogFiles() {}
 
     /**
-     * Creates the exception for a failed start of Raft, with the root cause and advice on recovering from a corrupt
-     * file.
+     * Creates the exception for a failed start of Raft, with the root cause and advice on recovering from a full
+     * disk or a corrupt file.
      */
     public static IOException unusable(Path directory, Throwable failure) {
         Throwable cause = failure;
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        return new IOException(
-                "Raft does not start: " + cause.getMessage() + ". If a file in " + directory + " is damaged and the"
-                        + " other members have a leader, run 'blockdb-cli -d " + directory.getParent()
-                        + " cluster recover --rejoin' and start again. This server then keeps its ledger and joins again",
-                failure);
+        String advice = Volumes.isOutOfSpace(cause)
+                ? "Free some space on the disk of " + directory
+                        + ", and start again. Delete nothing in the data directory"
+                : "If a file in " + directory + " is damaged and the other members have a leader, run 'blockdb-cli -d "
+                        + directory.getParent() + " cluster recover --rejoin' and start again. This server then keeps"
+                        + " its ledger and joins again";
+        return new IOException("Raft does not start: " + cause.getMessage() + ". " + advice, failure);
     }
 
     /** Returns the log directories of all Raft groups under {@code groups}. */

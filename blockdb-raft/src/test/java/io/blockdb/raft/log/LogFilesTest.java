@@ -23,4 +23,17 @@ class LogFilesTest {
         assertTrue(LogFiles.haveEntryUpTo(current, 400));
         assertTrue(Files.exists(open));
     }
+
+    @Test
+    void onlyAStartThatFailsDespiteFreeSpaceAdvisesDiscardingTheLog() {
+        String full = adviceFor("No space left on device");
+        assertTrue(full.contains("Free some space") && !full.contains("--rejoin"), full);
+        String corrupt = adviceFor("checksum error");
+        assertTrue(corrupt.contains("--rejoin") && !corrupt.contains("Free some space"), corrupt);
+    }
+
+    private static String adviceFor(String cause) {
+        return LogFiles.unusable(Path.of("data", "raft"), new IllegalStateException(new IOException(cause)))
+                .getMessage();
+    }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -152,10 +153,7 @@ class FaultMonitorTest {
             String name = members.follower();
             long term = members.member(leader).group().term();
             for (String round : List.of("first", "second")) {
-                members.purgeLog(name);
-                Path file = configurationFile(members, name);
-                members.stop(name);
-                Files.write(file, new byte[0]);
+                stopWithoutConfiguration(members, name);
                 put(members.database(leader), "during the " + round + " stop");
                 members.start(name);
 
@@ -165,6 +163,54 @@ class FaultMonitorTest {
             assertEquals(term, members.member(leader).group().term(), "an election has hidden the fault");
             members.assertIdentical();
         }
+    }
+
+    /** The address with which a member has once joined may be long gone. */
+    @Test
+    void aMemberWithoutConfigurationAndPeersFindsTheLeader() throws IOException {
+        try (Members members = Members.formedWithStableLeader(root)) {
+            members.awaitSettled();
+            String name = members.follower();
+            stopWithoutConfiguration(members, name);
+            members.start(members.config(name, List.of(), false, Options.defaults()));
+
+            put(members.database(name), "after");
+            members.assertIdentical();
+        }
+    }
+
+    @Test
+    void aMemberWithoutConfigurationAndLeaderSaysSoAtEachStart() throws IOException {
+        try (Members members = Members.formedWithStableLeader(root)) {
+            members.awaitSettled();
+            String name = members.follower();
+            stopWithoutConfiguration(members, name);
+            List<String> others = Stream.of("a", "b", "c")
+                    .filter(other -> !other.equals(name))
+                    .toList();
+            for (String other : others) {
+                members.stop(other);
+            }
+            for (int start = 0; start < 2; start++) {
+                members.start(name);
+                await(members.member(name)::problem, problem -> problem.contains("has lost its Raft configuration"));
+                members.stop(name);
+            }
+
+            for (String each : List.of("a", "b", "c")) {
+                members.start(each);
+            }
+            put(members.database(name), "after");
+            members.assertIdentical();
+        }
+    }
+
+    /** Purges a member's log, stops it, and empties its configuration file. */
+    private static void stopWithoutConfiguration(Members members, String name) throws IOException {
+        members.purgeLog(name);
+        Path file = configurationFile(members, name);
+        members.stop(name);
+        Files.write(file, new byte[0]);
     }
 
     private static Path configurationFile(Members members, String name) {

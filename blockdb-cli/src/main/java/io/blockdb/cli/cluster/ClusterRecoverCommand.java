@@ -155,6 +155,7 @@ final class ClusterRecoverCommand extends BaseCommand {
         }
         return alone
                 ? "Start this server. It forms a new cluster, which others can join with --join"
-                : "Do the same on the other surviving servers. Then start all of them with the new --peers";
+                : "Do the same on the other surviving servers. Then start all of them with the new --peers."
+                        + " If there are no others, repeat this command with --alone";
     }
 }

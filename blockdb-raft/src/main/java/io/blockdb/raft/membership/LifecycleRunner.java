@@ -453,8 +453,11 @@ public final class LifecycleRunner {
      * Returns the distinct Raft addresses that the reachable members of this group report as their leader. Such a
      * leader may have joined after this replica was partitioned.
      */
-    private List<String> leaders() {
+    private List<String> leaders() throws IOException {
         Set<String> addresses = others();
+        if (hasLostConfiguration()) {
+            addresses.addAll(FormerCluster.addresses(files.disk, config.directory()));
+        }
         if (!leaderAddress.isEmpty()) {
             addresses.add(leaderAddress); // The query also repairs a misrouted connection.
         }
@@ -465,7 +468,20 @@ public final class LifecycleRunner {
                 .toList();
     }
 
+    /**
+     * Returns whether this replica was added to its group, but knows no members. That happens if Ratis's configuration
+     * file is corrupted after the log was purged.
+     */
+    private boolean hasLostConfiguration() throws IOException {
+        return group.peers().isEmpty() && !files.has(shard, Marker.ENTERING);
+    }
+
     private Event askToBeAdded() throws IOException {
+        if (leaderAddress.isEmpty() && hasLostConfiguration()) {
+            throw new IOException("this member has lost its Raft configuration, and finds no leader that could send it."
+                    + " Start all other members. If they cannot elect a leader, stop them, run 'cluster recover' on each"
+                    + " data directory (with --alone if there is only one), and start them again");
+        }
         if (leaderAddress.isEmpty()) {
             throw new IOException("no member knows a leader that could add this server" + BootstrapPlanner.IF_MOVED);
         }
@@ -479,6 +495,10 @@ public final class LifecycleRunner {
             calls.add(leaderAddress, change);
         } else if (!calls.replace(leaderAddress, change)) {
             inviterAddress = null;
+            // An invitation during the call has deleted the marker, and overrules the removal that the leader reports.
+            if (!files.replacesIn(shard, ofLeader)) {
+                throw new IOException("this server was invited while it asked to replace a member");
+            }
             return new Event.Excluded();
         }
         return new Event.Added();

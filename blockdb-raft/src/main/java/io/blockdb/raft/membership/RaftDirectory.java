@@ -160,7 +160,7 @@ public final class RaftDirectory {
         return directoryOf(shard).resolve(marker.name());
     }
 
-    private boolean has(int shard, Marker marker) throws IOException {
+    boolean has(int shard, Marker marker) throws IOException {
         return disk.exists(path(shard, marker));
     }
 

@@ -38,7 +38,7 @@ public final class ConfigurationFiles {
         if (Files.exists(applied) && !isConfigurationEntry(Files.readAllBytes(applied))) {
             LOG.warn(
                     "deleting {}, which is empty or corrupt. The members are read from the Raft log, or else from the"
-                            + " leader. If the other members cannot elect one, use 'cluster recover'",
+                            + " leader",
                     applied);
             Files.delete(applied);
         }

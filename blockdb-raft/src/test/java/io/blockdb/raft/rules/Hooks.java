@@ -44,6 +44,11 @@ public final class Hooks {
 
     private Hooks() {}
 
+    /** Forgets the files of a closed member. It still refers to its channels, so their weak keys would never expire. */
+    static void forget(Incarnation closed) {
+        OPEN.values().removeIf(file -> file.owner.equals(closed));
+    }
+
     // ---- Files
 
     public static FileChannel open(Path path, OpenOption... options) throws IOException {

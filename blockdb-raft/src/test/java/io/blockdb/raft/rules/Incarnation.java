@@ -112,6 +112,7 @@ final class Incarnation {
                 (sharded == null ? first : sharded).close();
             }
             BY_DIRECTORY.remove(disk.root);
+            Hooks.forget(this);
             Directories.delete(disk.root);
         } catch (Exception e) {
             node.cluster.trace.add("the crashed " + node + " is closed with " + e);

@@ -178,6 +178,22 @@ user_chose_archive() {
     esac
 }
 
+# user_chose_small_heap: whether the user's last -Xmx is below 64 MB.
+user_chose_small_heap() {
+    case $user_options in
+        *-Xmx[0-9]*) heap_size=${user_options##*-Xmx} ;;
+        *) return 1 ;;
+    esac
+    heap_number=${heap_size%%[!0-9]*}
+    case ${heap_size#"$heap_number"} in
+        [gGtT]*) return 1 ;;
+        [mM]*) heap_limit=64 ;;
+        [kK]*) heap_limit=65536 ;;
+        *) heap_limit=67108864 ;;
+    esac
+    [ "${heap_number:-0}" -lt "$heap_limit" ]
+}
+
 # java_flags WORK: stores the JVM options for one command in $java_options. WORK is short (compile little, start fast),
 # long, or server. A server uses half of the memory of the machine or container for the heap, and leaves the rest for
 # cached files. It ends when it runs out of memory, so that a supervisor can restart it, and it writes no performance
@@ -281,6 +297,9 @@ use_archive() {
     java_options="$java_options -Xlog:cds*=off"
     if [ "$java_major" -ge 25 ]; then java_options="$java_options -Xlog:aot*=off"; fi
     [ "${BLOCKDB_CDS:-on}" != off ] && ! user_chose_archive && archive_names "$1" "$2" || return 0
+    # With an AOT cache, the JVM loads all of its classes into the heap before the program runs. If they do not fit, it
+    # hangs or exits with 1, which is also the code for a damaged ledger.
+    if [ "$archive_type" = aot ] && user_chose_small_heap; then return; fi
     for archive in "$archive_home" "$archive_user"; do
         if archive_valid "$archive" "$1"; then
             case $archive_type in

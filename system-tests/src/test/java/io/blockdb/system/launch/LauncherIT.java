@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the packaged distribution as a new user would, on the JDK that runs the test. */
 @Tag("full")
@@ -292,6 +293,18 @@ final class LauncherIT {
 
         assertEquals(0, outcome.exit, outcome.out + outcome.err);
         assertFalse(outcome.out.contains("SharedArchiveFile") || outcome.out.contains("AOTCache"), outcome.out);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-Xmx8m", "-Xmx8192K", "-Xmx8388608", "-Xmx1g -Xmx8M"})
+    void startsInAHeapThatIsTooSmallForTheClassesOfItsArchive(String heap) throws Exception {
+        Map<String, String> environment = new HashMap<>(environment());
+        environment.put("BLOCKDB_CDS", "use");
+        environment.put("BLOCKDB_JAVA_OPTS", heap);
+
+        Outcome outcome = run(environment, launcher(DISTRIBUTION).toString(), "--version");
+
+        assertEquals(0, outcome.exit, outcome.out + outcome.err);
     }
 
     @Test

@@ -239,6 +239,8 @@ final class ClusterIT {
                 "--data-dir",
                 temp.resolve("alone").toString());
         builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m -Xlog:class+load:file=" + classes);
+        // The JVM loads all classes of an AOT cache, whether or not the program uses them.
+        builder.environment().put("BLOCKDB_CDS", "off");
         Process process = builder.start();
         try (var out = process.inputReader()) {
             assertTrue(out.lines().anyMatch(line -> line.startsWith("BlockDB server listening on ")));

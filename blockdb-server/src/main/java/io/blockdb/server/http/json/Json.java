@@ -6,7 +6,9 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.util.BufferRecycler;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import com.fasterxml.jackson.core.util.JsonRecyclerPools;
 import io.blockdb.server.net.ByteProducer;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.service.ReadNotes;
@@ -38,7 +40,13 @@ public final class Json {
     private static final Pattern PARSER_INTERNALS =
             Pattern.compile(" ?\\((start marker at|not recognized as one since) .*\\)");
 
+    /**
+     * By default, Jackson reuses its buffers within a thread. Each request runs on a new virtual thread, and would
+     * allocate 16 KB of them. So the threads share a pool.
+     */
     private static final JsonFactory FACTORY = JsonFactory.builder()
+            .recyclerPool(
+                    JsonRecyclerPools.newBoundedPool(2 * Runtime.getRuntime().availableProcessors()))
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxStringLength(STRING_LENGTH_MAX)
@@ -58,11 +66,14 @@ public final class Json {
 
     /** Returns a JSON object with the given fields, encoded in UTF-8. */
     public static byte[] object(Fields fields) {
-        try (ByteArrayBuilder bytes = new ByteArrayBuilder(FACTORY._getBufferRecycler())) {
+        BufferRecycler buffers = FACTORY._getBufferRecycler();
+        try (ByteArrayBuilder bytes = new ByteArrayBuilder(buffers)) {
             write(bytes, fields);
             return bytes.getClearAndRelease();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        } finally {
+            buffers.releaseToPool();
         }
     }
 

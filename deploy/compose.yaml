@@ -15,7 +15,7 @@
 name: blockdb
 
 x-member: &member
-  image: ${BLOCKDB_IMAGE:-blockdb:0.6.0}
+  image: ${BLOCKDB_IMAGE:-blockdb:0.7.0}
   # After a reboot too. Podman needs for that: systemctl enable podman-restart
   restart: always
   # The server takes half of it for the heap.

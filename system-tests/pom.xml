@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.blockdb</groupId>
     <artifactId>blockdb-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
 
   <artifactId>blockdb-system-tests</artifactId>

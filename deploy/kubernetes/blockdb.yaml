@@ -82,7 +82,7 @@ spec:
                   matchLabels: { app: blockdb }
       containers:
         - name: blockdb
-          image: blockdb:0.6.0
+          image: blockdb:0.7.0
           # The paths of the settings begin in the member's folder. The image sets the data directory to the volume.
           command: [sh, -c, 'cd "/etc/blockdb/$MEMBER" && exec blockdb-server --config blockdb.toml']
           env:

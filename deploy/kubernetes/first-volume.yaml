@@ -35,7 +35,7 @@ spec:
     seccompProfile: { type: RuntimeDefault }
   containers:
     - name: fill
-      image: blockdb:0.6.0
+      image: blockdb:0.7.0
       command: [sleep, "86400"]
       securityContext:
         allowPrivilegeEscalation: false

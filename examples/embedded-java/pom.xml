@@ -15,7 +15,7 @@
     <dependency>
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-storage</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
     </dependency>
     <!-- It prints BlockDB's log. Any provider for SLF4J will do. -->
     <dependency>

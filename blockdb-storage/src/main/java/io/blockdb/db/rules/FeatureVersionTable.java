@@ -29,7 +29,7 @@ public final class FeatureVersionTable extends SystemTable {
     public static final int FIRST = 1;
 
     /** The name and version of this program, which is stored with each feature version that it writes. */
-    public static final String WRITER = "blockdb 0.6.0";
+    public static final String WRITER = "blockdb 0.7.0";
 
     public static final byte[] KEY = "level".getBytes(StandardCharsets.US_ASCII);
 

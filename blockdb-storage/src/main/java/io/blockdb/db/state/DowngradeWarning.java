@@ -35,7 +35,8 @@ public final class DowngradeWarning {
             new Release("0.3", 9, false),
             new Release("0.4", 9, false),
             new Release("0.5", 11, true),
-            new Release("0.6", 11, true));
+            new Release("0.6", 11, true),
+            new Release("0.7", 12, true));
 
     private final Ledger ledger;
     private final IndexCompression index;

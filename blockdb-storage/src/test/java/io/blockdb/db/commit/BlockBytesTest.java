@@ -123,7 +123,7 @@ class BlockBytesTest {
             byte[] id = EngineFixture.ID.toBytes();
             String vkey = EngineFixture.key(1).toString();
             List<byte[]> genesis = List.of(
-                    put(true, "", "_format", "level", "{\"level\":1,\"writer\":\"blockdb 0.6.0\"}"),
+                    put(true, "", "_format", "level", "{\"level\":1,\"writer\":\"blockdb 0.7.0\"}"),
                     put(
                             false,
                             "",
@@ -190,7 +190,7 @@ class BlockBytesTest {
             assertEquals(TableName.of("_format"), format.table());
             assertArrayEquals(Ask.bytes("level"), format.key());
             assertArrayEquals(
-                    Ask.bytes("{\"level\":1,\"writer\":\"blockdb 0.6.0\"}"),
+                    Ask.bytes("{\"level\":1,\"writer\":\"blockdb 0.7.0\"}"),
                     block.value(0).value());
             List<String> pems = new ArrayList<>(files.list(EngineFixture.ROOT.resolve("keys")));
             assertTrue(pems.remove("ANCHOR"));

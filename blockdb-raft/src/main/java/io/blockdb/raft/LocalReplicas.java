@@ -23,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -62,6 +63,13 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private final Path shardsDirectory;
     private final Path trashDirectory;
     private final Set<Integer> retiringShards = ConcurrentHashMap.newKeySet();
+
+    /**
+     * The shards whose replica is being deleted, each with the problem to report for it. A closed replica is reported
+     * until its files are gone, so that the balancer retries a failed deletion and erasures list the copy.
+     */
+    private final Map<Integer, String> pendingDeletions = new ConcurrentHashMap<>();
+
     private final AtomicIntegerArray pinCounts = new AtomicIntegerArray(ShardLayout.SHARDS_MAX);
     private volatile boolean stopping;
     private volatile Supplier<@Nullable String> erasurePause = () -> "this member is starting";
@@ -239,9 +247,13 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     public List<ReplicaStatus> replicas() {
         List<ReplicaStatus> all = new ArrayList<>();
         for (int shard = 0; shard < host.settings.shards(); shard++) {
+            // Read in this order, because a deletion is registered before the replica is closed.
             RaftMember member = host.member(shard);
+            String deletion = pendingDeletions.get(shard);
             if (member != null) {
                 all.add(status(shard, member));
+            } else if (deletion != null) {
+                all.add(ReplicaStatus.closed(shard, host.config.nodeId(), host.config.raftAddress(), deletion));
             }
         }
         return all;
@@ -291,6 +303,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
             if (leader.lists(host.files.peerId())) {
                 throw stillMember(shard);
             }
+            finishDeletion(shard);
             open(shard);
         }
         require(shard).lifecycle.invite(leaderAddress);
@@ -315,7 +328,10 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     @Override
     public synchronized void delete(int shard, String leaderAddress) throws IOException {
         RaftMember member = host.member(shard);
-        if (member != null && serving(shard) == null) {
+        if (member == null) {
+            requireRunning();
+            finishDeletion(shard);
+        } else if (serving(shard) == null) {
             if (!member.lifecycle.isExcluded(leaderAddress)) {
                 throw stillMember(shard);
             }
@@ -332,16 +348,42 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
             throw new IOException(
                     "shard " + shard + " has another history on " + host.config.nodeId() + ". " + ForkRecords.ADVICE);
         }
+        pendingDeletions.put(shard, "the replica is being deleted");
         host.remove(shard);
+        finishDeletion(shard);
+    }
+
+    /** Deletes the files of a closed replica, if its deletion is pending. After a failure, it can be called again. */
+    private void finishDeletion(int shard) throws IOException {
+        if (!pendingDeletions.containsKey(shard)) {
+            return;
+        }
+        try {
+            deleteFiles(shard);
+        } catch (IOException e) {
+            String problem = host.config.nodeId() + " cannot delete its unused replica " + directory(shard) + ": " + e
+                    + ". Check the disk and the files' permissions";
+            pendingDeletions.put(shard, problem);
+            throw new IOException(problem, e);
+        }
+        pendingDeletions.remove(shard);
+        LOG.info("shard {} has moved away from {}", shard, host.config.nodeId());
+    }
+
+    private void deleteFiles(int shard) throws IOException {
         FileUtils.deleteFully(host.files.directoryOf(shard));
         Path anchor = options(shard).anchorPath();
         if (anchor != null) {
             Files.deleteIfExists(anchor);
         }
+        if (Files.exists(directory(shard))) {
+            // Rename first, so that a crash leaves no partial ledger.
+            FileUtils.deleteFully(trashDirectory);
+            host.files.disk.rename(directory(shard), trashDirectory);
+        }
+        host.files.disk.syncDirectory(shardsDirectory);
         FileUtils.deleteFully(trashDirectory);
-        Files.move(directory(shard), trashDirectory); // Rename first, so a crash leaves no partial ledger.
-        FileUtils.deleteFully(trashDirectory);
-        LOG.info("shard {} has moved away from {}", shard, host.config.nodeId());
+        host.files.disk.syncDirectory(shardsDirectory);
     }
 
     private IOException stillMember(int shard) {

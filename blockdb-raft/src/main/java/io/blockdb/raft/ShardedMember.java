@@ -271,6 +271,11 @@ public final class ShardedMember implements AutoCloseable {
         return locator.newest();
     }
 
+    /** Returns the members that did not respond when a topology was polled, but may have a replica of a shard. */
+    public List<Voter> unreachableHolders(ClusterTopology topology, int shard) {
+        return locator.unreachableHolders(topology, shard);
+    }
+
     /**
      * Returns why this member is not ready, or an empty string if a rolling restart may stop the next member.
      *

@@ -168,11 +168,10 @@ class LeadershipTransferTest {
             joining.put("cluster.join", cluster.members.get(0).address());
             fourth.start(joining);
             fourth.awaitOpen();
+            // With these four names, the placement moves shard 1 from node3 to node4.
+            Machine other = cluster.members.get(2);
+            await("node3 has deleted shard 1", () -> !Files.exists(other.directory.resolve("shards/1")));
             awaitBalanced(fourth);
-            Machine other = cluster.members.stream()
-                    .filter(member -> !Files.exists(member.directory.resolve("shards/1")))
-                    .findAny()
-                    .orElse(fourth);
 
             awaitRefusal(other, "{'to':'" + other.name + "','shard':1}", "holds no replica of it; choose one of");
             List<String> leaders =

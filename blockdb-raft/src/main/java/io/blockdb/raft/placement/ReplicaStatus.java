@@ -32,6 +32,11 @@ public record ReplicaStatus(
         long blocks,
         String headHash,
         int openParts) {
+    /** Returns the status of a replica that is closed and in no Raft group, but still has files. */
+    public static ReplicaStatus closed(int shard, String nodeId, String raftAddress, String problem) {
+        return new ReplicaStatus(shard, nodeId, raftAddress, problem, false, false, false, 0, List.of(), 0, "", 0);
+    }
+
     /** Returns whether the replica is healthy and accepts requests. */
     public boolean serves() {
         return problem.isEmpty();

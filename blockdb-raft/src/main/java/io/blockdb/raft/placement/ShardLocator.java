@@ -131,6 +131,22 @@ public final class ShardLocator {
     }
 
     /**
+     * Returns the members that are missing from a topology because they did not respond, and that may have a replica of
+     * a shard: their last report included one, or this server has no report from them.
+     */
+    public List<Voter> unreachableHolders(ClusterTopology topology, int shard) {
+        List<Voter> holders = new ArrayList<>();
+        for (Voter member : topology.members()) {
+            List<ReplicaStatus> report = lastReports.get(member);
+            boolean mayHold = report == null || report.stream().anyMatch(replica -> replica.shard() == shard);
+            if (mayHold && topology.of(0, member) == null) {
+                holders.add(member);
+            }
+        }
+        return holders;
+    }
+
+    /**
      * A remote call to one server.
      *
      * @param <R> the result type

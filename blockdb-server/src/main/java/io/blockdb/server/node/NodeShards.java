@@ -1,5 +1,7 @@
 package io.blockdb.server.node;
 
+import static java.util.stream.Collectors.toCollection;
+
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
@@ -11,6 +13,7 @@ import io.blockdb.raft.LeadershipTransfer;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardedMember;
+import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.MemberConfig;
 import io.blockdb.raft.group.ShardSettings;
 import io.blockdb.raft.placement.ClusterTopology;
@@ -23,7 +26,9 @@ import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -276,14 +281,23 @@ public final class NodeShards {
 
         /**
          * Waits for the shard's members to complete an erasure, and also lists leftover replicas as incomplete. A
-         * replica that awaits deletion is in no Raft group, so it never receives the erasure.
+         * replica that awaits deletion is in no Raft group, so it never receives the erasure. An unreachable member
+         * counts as incomplete unless it is known to have no replica.
          */
         @Override
         public List<ErasedValue.Member> awaitErased(Commit erasure, Duration timeout) throws UnavailableException {
             List<ErasedValue.Member> all = new ArrayList<>(super.awaitErased(erasure, timeout));
-            for (ReplicaStatus copy : created.join().replicas().lastTopology().of(shard)) {
-                if (all.stream().noneMatch(known -> known.id().equals(copy.nodeId()))) {
+            Set<String> listed = all.stream().map(ErasedValue.Member::id).collect(toCollection(HashSet::new));
+            ShardedMember replicas = created.join().replicas();
+            ClusterTopology topology = replicas.lastTopology();
+            for (ReplicaStatus copy : topology.of(shard)) {
+                if (listed.add(copy.nodeId())) {
                     all.add(new ErasedValue.Member(copy.nodeId(), true, false, false));
+                }
+            }
+            for (Voter holder : replicas.unreachableHolders(topology, shard)) {
+                if (listed.add(holder.nodeId())) {
+                    all.add(new ErasedValue.Member(holder.nodeId(), false, false, false));
                 }
             }
             return all;

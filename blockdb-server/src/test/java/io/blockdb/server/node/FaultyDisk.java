@@ -37,7 +37,8 @@ public final class FaultyDisk implements FileSystem {
     public enum Operation {
         CREATE,
         WRITE,
-        SYNC
+        SYNC,
+        RENAME
     }
 
     /** Decides what fails. */
@@ -222,6 +223,7 @@ public final class FaultyDisk implements FileSystem {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
+        check(Operation.RENAME, from);
         real.rename(from, to);
     }
 

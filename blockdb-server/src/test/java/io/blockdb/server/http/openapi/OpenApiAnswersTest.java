@@ -71,6 +71,7 @@ class OpenApiAnswersTest {
         damaged();
         withoutKey();
         new AskingAWitness(asking).everything(directory.resolve("witness"));
+        new AskingForState(asking).tail(directory.resolve("tail"));
         try (TrialServer server = new TrialServer(directory.resolve("db"))) {
             asking.of(server.port(), null);
             writing();

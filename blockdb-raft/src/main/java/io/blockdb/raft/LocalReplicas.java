@@ -376,7 +376,8 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         if (anchor != null) {
             Files.deleteIfExists(anchor);
         }
-        if (Files.exists(directory(shard))) {
+        // Files.exists is also false for a path that cannot be examined, whose files must not count as deleted.
+        if (!Files.notExists(directory(shard))) {
             // Rename first, so that a crash leaves no partial ledger.
             FileUtils.deleteFully(trashDirectory);
             host.files.disk.rename(directory(shard), trashDirectory);

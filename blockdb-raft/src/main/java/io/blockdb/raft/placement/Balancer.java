@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ public final class Balancer {
      */
     private static final long FAILING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final Calls calls;
+    private final Function<Voter, Holder> holders;
     private final Map<Integer, Long> handedOverAt = new HashMap<>();
     private Set<RebalanceMove> previousMoves = Set.of();
     private final Set<RebalanceMove> loggedMoves = new HashSet<>();
@@ -53,7 +54,11 @@ public final class Balancer {
     private record Failure(long since, String message) {}
 
     public Balancer(Calls calls) {
-        this.calls = calls;
+        this(server -> calls.at(server, Holder.class, 0, MOVE_TIMEOUT));
+    }
+
+    Balancer(Function<Voter, Holder> holders) {
+        this.holders = holders;
     }
 
     /** Makes the next moves of the plan. Returns whether any move is currently possible. */
@@ -70,11 +75,14 @@ public final class Balancer {
             if ((copies && copying) || isTooSoon(move) || !touched.add(move.shard())) {
                 continue;
             }
-            copying |= copies;
+            ReplicaStatus replica = topology.of(move.shard(), move.member());
+            // A copy that cannot begin, as on a member that fails to delete its former replica, delays no other shard.
+            boolean cannotBegin = failures.containsKey(move) && (replica == null || replica.blocks() == 0);
+            copying |= copies && !cannotBegin;
             // Make a move only if two plans in a row contain it. Servers respond at different times, so a single poll
             // may show a state that never existed.
             if (previousMoves.contains(move)) {
-                execute(move, topology.serverOf(leader), topology.of(move.shard(), move.member()));
+                execute(move, topology.serverOf(leader), replica);
                 if (move.kind() == RebalanceMove.Kind.REMOVE) {
                     break; // A removal is slow, so the topology is stale now.
                 }
@@ -105,8 +113,8 @@ public final class Balancer {
     private void execute(RebalanceMove move, Voter leader, @Nullable ReplicaStatus replica) {
         int shard = move.shard();
         String nodeId = move.member().nodeId();
-        Holder member = calls.at(move.member(), Holder.class, 0, MOVE_TIMEOUT);
-        Holder leading = calls.at(leader, Holder.class, 0, MOVE_TIMEOUT);
+        Holder member = holders.apply(move.member());
+        Holder leading = holders.apply(leader);
         Level level = loggedMoves.add(move) ? Level.INFO : Level.DEBUG;
         LOG.atLevel(level).log("shard {}: {} on {} ({})", shard, move.kind(), nodeId, move.reason());
         try {

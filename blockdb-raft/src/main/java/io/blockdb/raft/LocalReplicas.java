@@ -32,16 +32,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens, reference-counts and deletes the shard replicas of this server. Shard 0 is stored in the data directory
- * itself, and shard N in its subdirectory {@code shards/N}.
+ * Opens, reference-counts and deletes the shard replicas of this server.
  *
  * <p>Threading: thread-safe. Replicas are added and removed one at a time.
  */
@@ -56,12 +53,11 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
 
     private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final String BEING_DELETED = "the replica is being deleted";
 
     private final RaftHost host;
     private final ShardBootstrap bootstrap;
-    private final Path data;
-    private final Path shardsDirectory;
-    private final Path trashDirectory;
+    private final ReplicaDirectories directories;
     private final Set<Integer> retiringShards = ConcurrentHashMap.newKeySet();
 
     /**
@@ -82,9 +78,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     LocalReplicas(RaftHost host, Calls calls, Path data) {
         this.bootstrap = new ShardBootstrap(host, calls, this);
         this.host = host;
-        this.data = data;
-        this.shardsDirectory = data.resolve("shards");
-        this.trashDirectory = shardsDirectory.resolve("deleted");
+        this.directories = new ReplicaDirectories(host.files.disk, data);
     }
 
     // ---- Starting
@@ -96,15 +90,28 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         ShardLayout layout = database.shard().layout();
         if (layout != null || wasUsed(database)) {
             host.settings.check(layout);
-            FileUtils.deleteFully(trashDirectory);
             for (int shard = 1; shard < host.settings.shards(); shard++) {
-                if (Files.exists(directory(shard))) {
+                if (directories.hasReplica(shard)) {
+                    directories.deleteTrash(shard); // The status of an open replica does not cover its trash.
                     open(shard);
+                } else if (directories.hasTrash(shard)) {
+                    resumeDeletion(shard);
                 }
             }
+            directories.deleteFormerTrash();
         }
-        Files.createDirectories(shardsDirectory); // Marks the data directory as sharded for other programs.
+        directories.markAsSharded();
         return first;
+    }
+
+    /** Resumes a deletion from before the restart. A failure does not keep the other replicas from starting. */
+    private void resumeDeletion(int shard) {
+        pendingDeletions.put(shard, BEING_DELETED);
+        try {
+            finishDeletion(shard);
+        } catch (IOException e) {
+            LOG.warn("{}", e.getMessage());
+        }
     }
 
     /**
@@ -113,16 +120,12 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
      */
     private boolean wasUsed(BlockDb database) throws IOException {
         Path groups = host.files.directory.resolve("groups");
-        try (Stream<Path> logs = Files.exists(groups) ? Files.list(groups) : Stream.empty();
-                Cursor keys = database.cursor(TableName.DEFAULT, KeyRange.all())) {
-            return logs.findAny().isPresent()
-                    || keys.next()
-                    || database.tables().size() > 1;
+        if (host.files.disk.exists(groups) && !host.files.disk.list(groups).isEmpty()) {
+            return true;
         }
-    }
-
-    private Path directory(int shard) {
-        return shard == 0 ? data : shardsDirectory.resolve(Integer.toString(shard));
+        try (Cursor keys = database.cursor(TableName.DEFAULT, KeyRange.all())) {
+            return keys.next() || database.tables().size() > 1;
+        }
     }
 
     private Options options(int shard) {
@@ -132,7 +135,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     private RaftMember open(int shard) throws IOException {
-        RaftMember member = new RaftMember(host, shard, host.config.at(directory(shard), options(shard)), this);
+        RaftMember member = new RaftMember(host, shard, host.config.at(directories.of(shard), options(shard)), this);
         guardErasure(member);
         return host.add(shard, member);
     }
@@ -157,7 +160,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
             guardErasure(first);
         }
         for (int shard = 1; shard < host.settings.shards(); shard++) {
-            if (host.member(shard) == null && Files.exists(directory(shard))) {
+            if (host.member(shard) == null && directories.hasReplica(shard)) {
                 open(shard);
             }
         }
@@ -189,16 +192,16 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private void createLedgers() throws IOException {
         List<VerifierKey> keys = new ArrayList<>();
         for (int shard = 0; shard < host.settings.shards(); shard++) {
-            try (BlockDb ledger = BlockDb.open(directory(shard), options(shard))) {
+            try (BlockDb ledger = BlockDb.open(directories.of(shard), options(shard))) {
                 keys.add(ledger.keys().get(0).key());
             }
         }
         ShardLayout layout = new ShardLayout(host.settings.replicas(), keys);
         for (int shard = keys.size() - 1; shard >= 0; shard--) {
-            try (BlockDb ledger = BlockDb.open(directory(shard), options(shard))) {
+            try (BlockDb ledger = BlockDb.open(directories.of(shard), options(shard))) {
                 ledger.shard().declare(layout);
             } catch (RefusedException e) {
-                throw new IOException(directory(shard) + " cannot become a shard: " + e.getMessage(), e);
+                throw new IOException(directories.of(shard) + " cannot become a shard: " + e.getMessage(), e);
             }
         }
     }
@@ -348,7 +351,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
             throw new IOException(
                     "shard " + shard + " has another history on " + host.config.nodeId() + ". " + ForkRecords.ADVICE);
         }
-        pendingDeletions.put(shard, "the replica is being deleted");
+        pendingDeletions.put(shard, BEING_DELETED);
         host.remove(shard);
         finishDeletion(shard);
     }
@@ -361,8 +364,11 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         try {
             deleteFiles(shard);
         } catch (IOException e) {
-            String problem = host.config.nodeId() + " cannot delete its unused replica " + directory(shard) + ": " + e
-                    + ". Check the disk and the files' permissions";
+            String cause = e instanceof ReplicaDirectories.LinkedFilesException
+                    ? e.getMessage()
+                    : e + ". Check the disk and the files' permissions";
+            String problem =
+                    host.config.nodeId() + " cannot delete its unused replica " + directories.of(shard) + ": " + cause;
             pendingDeletions.put(shard, problem);
             throw new IOException(problem, e);
         }
@@ -371,20 +377,12 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     private void deleteFiles(int shard) throws IOException {
-        FileUtils.deleteFully(host.files.directoryOf(shard));
+        directories.deleteTree(host.files.directoryOf(shard));
         Path anchor = options(shard).anchorPath();
         if (anchor != null) {
             Files.deleteIfExists(anchor);
         }
-        // Files.exists is also false for a path that cannot be examined, whose files must not count as deleted.
-        if (!Files.notExists(directory(shard))) {
-            // Rename first, so that a crash leaves no partial ledger.
-            FileUtils.deleteFully(trashDirectory);
-            host.files.disk.rename(directory(shard), trashDirectory);
-        }
-        host.files.disk.syncDirectory(shardsDirectory);
-        FileUtils.deleteFully(trashDirectory);
-        host.files.disk.syncDirectory(shardsDirectory);
+        directories.delete(shard);
     }
 
     private IOException stillMember(int shard) {

@@ -145,6 +145,35 @@ class ReplicaDeletionTest {
     }
 
     @Test
+    void aLinkedReplicaIsReportedAcrossRestartsUntilTheOperatorDeletesIt() throws Exception {
+        formerHolder.close();
+        Path otherDisk = Files.move(replica, temp.resolve("other-disk"));
+        Files.createSymbolicLink(replica, otherDisk);
+        formerHolder.disk.heal();
+        Path link = replica.resolveSibling("deleted-1");
+
+        cluster.start(formerHolder);
+        awaitLinkReported(link);
+        formerHolder.close();
+        cluster.start(formerHolder);
+        awaitLinkReported(link);
+        assertFalse(Directories.filesWith(otherDisk, SECRET).isEmpty());
+
+        Directories.delete(otherDisk);
+        Files.delete(link);
+        awaitBalanced();
+        assertErasesEverywhere();
+    }
+
+    private void awaitLinkReported(Path link) throws Exception {
+        await(() -> formerHolder.get("/health/ready"), Answer::succeeded);
+        await(() -> asked.get("/cluster/status"), status -> status.body().contains(link + " is a symbolic link to "));
+        Answer incomplete = await(this::erase, Answer::succeeded);
+        assertEquals("false", incomplete.field("erased_everywhere"), incomplete::body);
+        assertTrue(incomplete.fields("id").contains(formerHolder.name), incomplete::body);
+    }
+
+    @Test
     void theShardReturnsOnlyAfterTheDeletion() throws Exception {
         await(this::erase, Answer::succeeded);
         await(

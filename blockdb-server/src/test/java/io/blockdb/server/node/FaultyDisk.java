@@ -207,6 +207,11 @@ public final class FaultyDisk implements FileSystem {
     }
 
     @Override
+    public @Nullable Path linkTarget(Path path) throws IOException {
+        return real.linkTarget(path);
+    }
+
+    @Override
     public long size(Path file) throws IOException {
         return real.size(file);
     }

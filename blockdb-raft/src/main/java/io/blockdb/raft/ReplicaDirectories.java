@@ -1,0 +1,112 @@
+package io.blockdb.raft;
+
+import io.blockdb.io.FileSystem;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * Locates and deletes the directories of a server's shard replicas. Shard 0 is stored in the data directory itself, and
+ * shard N in its subdirectory {@code shards/N}. A deletion first renames that to the trash directory
+ * {@code shards/deleted-N}, so that a crash leaves no partial ledger, and the next start knows whose files remain.
+ *
+ * <p>An erasure is reported as complete once no other copy remains, so files never count as absent merely because they
+ * are out of reach. A path that cannot be examined is an error, and so is a symbolic link in a deletion.
+ *
+ * <p>Threading: immutable. The caller must not delete one shard in two threads.
+ */
+final class ReplicaDirectories {
+    /** The trash directory of all shards in 0.6.0 and earlier releases. */
+    private static final String FORMER_TRASH = "deleted";
+
+    private final FileSystem disk;
+    private final Path data;
+    private final Path shards;
+
+    ReplicaDirectories(FileSystem disk, Path data) {
+        this.disk = disk;
+        this.data = data;
+        this.shards = data.resolve("shards");
+    }
+
+    /** Returns the data directory of a replica. */
+    Path of(int shard) {
+        return shard == 0 ? data : shards.resolve(Integer.toString(shard));
+    }
+
+    private Path trashOf(int shard) {
+        return shards.resolve("deleted-" + shard);
+    }
+
+    /** Creates {@code shards/}, which marks the data directory as sharded for other programs. */
+    void markAsSharded() throws IOException {
+        disk.createDirectories(shards);
+    }
+
+    boolean hasReplica(int shard) throws IOException {
+        return isPresent(of(shard));
+    }
+
+    /** Returns whether an unfinished deletion has left files of a shard. */
+    boolean hasTrash(int shard) throws IOException {
+        return isPresent(trashOf(shard));
+    }
+
+    /** A broken symbolic link is present too, because its target may be on a volume that is not mounted. */
+    private boolean isPresent(Path path) throws IOException {
+        return disk.exists(path) || disk.linkTarget(path) != null;
+    }
+
+    /** Durably deletes the directory of a closed replica. After a failure or a crash, it can be called again. */
+    void delete(int shard) throws IOException {
+        if (shard == 0) {
+            throw new IllegalArgumentException("shard 0 is the data directory, and is never deleted");
+        }
+        if (hasReplica(shard)) {
+            deleteTrash(shard);
+            disk.rename(of(shard), trashOf(shard));
+        }
+        disk.syncDirectory(shards);
+        deleteTrash(shard);
+        disk.syncDirectory(shards);
+    }
+
+    void deleteTrash(int shard) throws IOException {
+        deleteTree(trashOf(shard));
+    }
+
+    /** Finishes a deletion that an earlier release began. */
+    void deleteFormerTrash() throws IOException {
+        deleteTree(shards.resolve(FORMER_TRASH));
+    }
+
+    /**
+     * Deletes a file or directory recursively, if it exists.
+     *
+     * @throws LinkedFilesException at a symbolic link. Deleting only the link would hide its target, and deleting the
+     *     target could destroy files that a copy of the data directory uses
+     */
+    void deleteTree(Path path) throws IOException {
+        Path target = disk.linkTarget(path);
+        if (target != null) {
+            throw new LinkedFilesException(path, target);
+        }
+        if (disk.isDirectory(path)) {
+            for (String name : disk.list(path)) {
+                deleteTree(path.resolve(name));
+            }
+        }
+        if (disk.exists(path)) {
+            disk.delete(path);
+        }
+    }
+
+    /** A deletion has met a symbolic link. The message says what the operator must do. */
+    static final class LinkedFilesException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        LinkedFilesException(Path link, Path target) {
+            super(link + " is a symbolic link to " + target + ", which erasures no longer reach."
+                    + " Delete the target unless something else needs it, and then the link");
+        }
+    }
+}

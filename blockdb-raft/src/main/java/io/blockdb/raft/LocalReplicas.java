@@ -14,6 +14,7 @@ import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.ReplicationGroup;
 import io.blockdb.raft.placement.Holder;
+import io.blockdb.raft.placement.ReplicaDirectories;
 import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.raft.placement.TransactionRemains;
 import io.blockdb.raft.recovery.ForkRecords;

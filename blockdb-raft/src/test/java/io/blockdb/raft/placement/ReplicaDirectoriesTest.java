@@ -1,4 +1,4 @@
-package io.blockdb.raft;
+package io.blockdb.raft.placement;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.FileSystem;
-import io.blockdb.raft.ReplicaDirectories.LinkedFilesException;
+import io.blockdb.raft.placement.ReplicaDirectories.LinkedFilesException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

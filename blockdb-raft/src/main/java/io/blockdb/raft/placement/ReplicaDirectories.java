@@ -1,4 +1,4 @@
-package io.blockdb.raft;
+package io.blockdb.raft.placement;
 
 import io.blockdb.io.FileSystem;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.nio.file.Path;
  *
  * <p>Threading: immutable. The caller must not delete one shard in two threads.
  */
-final class ReplicaDirectories {
+public final class ReplicaDirectories {
     /** The trash directory of all shards in 0.6.0 and earlier releases. */
     private static final String FORMER_TRASH = "deleted";
 
@@ -22,14 +22,19 @@ final class ReplicaDirectories {
     private final Path data;
     private final Path shards;
 
-    ReplicaDirectories(FileSystem disk, Path data) {
+    /**
+     * Creates the locator, without touching the disk.
+     *
+     * @param data the server's data directory
+     */
+    public ReplicaDirectories(FileSystem disk, Path data) {
         this.disk = disk;
         this.data = data;
         this.shards = data.resolve("shards");
     }
 
     /** Returns the data directory of a replica. */
-    Path of(int shard) {
+    public Path of(int shard) {
         return shard == 0 ? data : shards.resolve(Integer.toString(shard));
     }
 
@@ -38,16 +43,17 @@ final class ReplicaDirectories {
     }
 
     /** Creates {@code shards/}, which marks the data directory as sharded for other programs. */
-    void markAsSharded() throws IOException {
+    public void markAsSharded() throws IOException {
         disk.createDirectories(shards);
     }
 
-    boolean hasReplica(int shard) throws IOException {
+    /** Returns whether the data directory of a replica exists. */
+    public boolean hasReplica(int shard) throws IOException {
         return isPresent(of(shard));
     }
 
     /** Returns whether an unfinished deletion has left files of a shard. */
-    boolean hasTrash(int shard) throws IOException {
+    public boolean hasTrash(int shard) throws IOException {
         return isPresent(trashOf(shard));
     }
 
@@ -57,7 +63,7 @@ final class ReplicaDirectories {
     }
 
     /** Durably deletes the directory of a closed replica. After a failure or a crash, it can be called again. */
-    void delete(int shard) throws IOException {
+    public void delete(int shard) throws IOException {
         if (shard == 0) {
             throw new IllegalArgumentException("shard 0 is the data directory, and is never deleted");
         }
@@ -70,12 +76,13 @@ final class ReplicaDirectories {
         disk.syncDirectory(shards);
     }
 
-    void deleteTrash(int shard) throws IOException {
+    /** Deletes what an unfinished deletion has left of a shard, and keeps its current replica. */
+    public void deleteTrash(int shard) throws IOException {
         deleteTree(trashOf(shard));
     }
 
     /** Finishes a deletion that an earlier release began. */
-    void deleteFormerTrash() throws IOException {
+    public void deleteFormerTrash() throws IOException {
         deleteTree(shards.resolve(FORMER_TRASH));
     }
 
@@ -85,7 +92,7 @@ final class ReplicaDirectories {
      * @throws LinkedFilesException at a symbolic link. Deleting only the link would hide its target, and deleting the
      *     target could destroy files that a copy of the data directory uses
      */
-    void deleteTree(Path path) throws IOException {
+    public void deleteTree(Path path) throws IOException {
         Path target = disk.linkTarget(path);
         if (target != null) {
             throw new LinkedFilesException(path, target);
@@ -101,7 +108,7 @@ final class ReplicaDirectories {
     }
 
     /** A deletion has met a symbolic link. The message says what the operator must do. */
-    static final class LinkedFilesException extends IOException {
+    public static final class LinkedFilesException extends IOException {
         private static final long serialVersionUID = 1;
 
         LinkedFilesException(Path link, Path target) {

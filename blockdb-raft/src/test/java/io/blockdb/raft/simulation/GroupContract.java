@@ -85,6 +85,11 @@ public abstract class GroupContract {
                 () -> part.group.listsSelf()
                         && !part.group.isChanging()
                         && leader.self().equals(part.group.leader()));
+        // Ratis uses a configuration before its log has stored it, so a stop could still lose the entry.
+        eventually(
+                name + " has applied its addition",
+                () -> part.info.get().details().appliedIndex()
+                        >= leader.info.get().details().appliedIndex());
         return part;
     }
 

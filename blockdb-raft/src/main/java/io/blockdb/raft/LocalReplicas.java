@@ -13,6 +13,7 @@ import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.group.MemberInfo;
 import io.blockdb.raft.group.ReplicationGroup;
+import io.blockdb.raft.log.FileTrees;
 import io.blockdb.raft.placement.Holder;
 import io.blockdb.raft.placement.ReplicaDirectories;
 import io.blockdb.raft.placement.ReplicaStatus;
@@ -365,7 +366,7 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
         try {
             deleteFiles(shard);
         } catch (IOException e) {
-            String cause = e instanceof ReplicaDirectories.LinkedFilesException
+            String cause = e instanceof FileTrees.LinkedFilesException
                     ? e.getMessage()
                     : e + ". Check the disk and the files' permissions";
             String problem =
@@ -378,7 +379,8 @@ final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     }
 
     private void deleteFiles(int shard) throws IOException {
-        directories.deleteTree(host.files.directoryOf(shard));
+        host.files.copiesOf(shard).deleteAll();
+        FileTrees.delete(host.files.disk, host.files.directoryOf(shard));
         Path anchor = options(shard).anchorPath();
         if (anchor != null) {
             Files.deleteIfExists(anchor);

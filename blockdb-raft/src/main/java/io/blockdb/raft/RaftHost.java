@@ -298,7 +298,6 @@ final class RaftHost implements ReplicaHost, RaftCallFilter.Host {
         member.stopThreads();
         member.group().leave();
         files.deleteLog(shard);
-        files.copiesOf(shard).deleteAll();
         services.remove(shard);
         members.remove(shard);
         member.openDatabase().close();

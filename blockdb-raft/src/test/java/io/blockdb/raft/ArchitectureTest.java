@@ -29,7 +29,7 @@ class ArchitectureTest extends ModuleRules {
             Map.entry("calls", List.of()),
             Map.entry("log", List.of()),
             Map.entry("locks", List.of("calls")),
-            Map.entry("placement", List.of("calls")),
+            Map.entry("placement", List.of("calls", "log")),
             Map.entry("ratis", List.of("calls", "log")),
             Map.entry("recovery", List.of("calls", "log", "ratis")),
             Map.entry("group", List.of("calls", "clock", "log", "ratis", "recovery", "tls")),

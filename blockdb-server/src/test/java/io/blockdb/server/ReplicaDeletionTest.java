@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.log.GroupIds;
 import io.blockdb.server.Machine.Answer;
 import io.blockdb.server.node.FaultyDisk.Operation;
 import io.blockdb.testing.Directories;
@@ -160,6 +161,27 @@ class ReplicaDeletionTest {
         assertFalse(Directories.filesWith(otherDisk, SECRET).isEmpty());
 
         Directories.delete(otherDisk);
+        Files.delete(link);
+        awaitBalanced();
+        assertErasesEverywhere();
+    }
+
+    @Test
+    void aLinkedRaftLogIsReportedAcrossRestartsUntilTheOperatorDeletesIt() throws Exception {
+        formerHolder.close();
+        Path otherDisk = Files.createDirectory(temp.resolve("other-disk"));
+        Path copies = Files.createDirectories(formerHolder.directory.resolve("raft/moved-1/groups"));
+        Path link = copies.resolve(GroupIds.generate(1, 0).getUuid().toString());
+        Files.createSymbolicLink(link, otherDisk);
+        formerHolder.disk.heal();
+
+        cluster.start(formerHolder);
+        awaitLinkReported(link);
+        formerHolder.close();
+        cluster.start(formerHolder);
+        awaitLinkReported(link);
+
+        Files.delete(otherDisk);
         Files.delete(link);
         awaitBalanced();
         assertErasesEverywhere();

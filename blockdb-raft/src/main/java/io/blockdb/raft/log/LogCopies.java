@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Manages all copies of a shard's Raft log that a server makes. Any copy may contain a value that is erased later. Only
@@ -20,8 +22,12 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>The last two are in the replica's own directory.
+ *
+ * <p>A copy that contains a symbolic link remains until the operator deletes it ({@link FileTrees}). It does not keep
+ * a replica from joining a group. Only {@link #deleteAll} fails, so that erasures and shard moves report it.
  */
 public final class LogCopies {
+    private static final Logger LOG = LoggerFactory.getLogger(LogCopies.class);
     private static final String GROUPS = "groups";
     private static final String MOVED = "moved-";
     private static final String FORMER = "former";
@@ -58,7 +64,7 @@ public final class LogCopies {
         synchronized (LogCopies.class) {
             Path folder = freeFolder();
             move(log, folder.resolve(GROUPS).resolve(log.getFileName()));
-            deleteTree(folder);
+            deleteUnlessLinked(folder);
         }
     }
 
@@ -91,12 +97,12 @@ public final class LogCopies {
         disk.syncDirectory(DurableFile.parent(from));
     }
 
-    /** Deletes a file or directory recursively, without following symbolic links. */
-    private void deleteTree(Path path) throws IOException {
-        for (Path child : disk.linkTarget(path) == null ? list(disk, path, "") : List.<Path>of()) {
-            deleteTree(child);
+    private void deleteUnlessLinked(Path path) throws IOException {
+        try {
+            FileTrees.delete(disk, path);
+        } catch (FileTrees.LinkedFilesException e) {
+            LOG.warn("a copy of the Raft log remains: {}", e.getMessage());
         }
-        disk.delete(path);
     }
 
     /** Returns the directory of this shard's log from before a cluster recovery, or an empty list if there is none. */
@@ -118,11 +124,17 @@ public final class LogCopies {
         return !ofFiles().isEmpty() || !ofLogs().isEmpty();
     }
 
+    /** Deletes all copies of this shard's log, and fails if one remains. */
     public void deleteAll() throws IOException {
         for (Path copy : ofFiles()) {
-            deleteTree(copy);
+            FileTrees.delete(disk, copy);
         }
-        deleteLogs();
+        synchronized (LogCopies.class) {
+            for (Path log : ofLogs()) {
+                FileTrees.delete(disk, log);
+            }
+            deleteEmptyFolders();
+        }
     }
 
     /**
@@ -132,14 +144,27 @@ public final class LogCopies {
     public void deleteLogs() throws IOException {
         synchronized (LogCopies.class) { // All replicas of a server share these directories.
             for (Path log : ofLogs()) {
-                deleteTree(log);
+                deleteUnlessLinked(log);
             }
-            for (Path folder : folders()) {
-                if (LogFiles.all(disk, folder.resolve(GROUPS)).isEmpty()) {
-                    deleteTree(folder);
+            deleteEmptyFolders();
+        }
+    }
+
+    private void deleteEmptyFolders() throws IOException {
+        for (Path folder : folders()) {
+            Path groups = folder.resolve(GROUPS);
+            if (!isBrokenLink(groups) && LogFiles.all(disk, groups).isEmpty()) {
+                if (disk.linkTarget(groups) != null) {
+                    disk.delete(groups); // Its target has no log left, so this link hides nothing.
                 }
+                deleteUnlessLinked(folder);
             }
         }
+    }
+
+    /** The target of a broken link may be on a volume that is not mounted, and have the logs of any shard. */
+    private boolean isBrokenLink(Path groups) throws IOException {
+        return disk.linkTarget(groups) != null && !disk.exists(groups);
     }
 
     private List<Path> ofFiles() throws IOException {
@@ -150,7 +175,8 @@ public final class LogCopies {
         List<Path> logs = new ArrayList<>();
         synchronized (LogCopies.class) {
             for (Path folder : folders()) {
-                logs.addAll(LogFiles.ofShard(disk, folder.resolve(GROUPS), shard));
+                Path groups = folder.resolve(GROUPS);
+                logs.addAll(isBrokenLink(groups) ? List.of(groups) : LogFiles.ofShard(disk, groups, shard));
             }
         }
         return logs;

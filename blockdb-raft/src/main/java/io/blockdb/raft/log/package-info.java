@@ -7,8 +7,8 @@
  * Ratis's snapshot files.
  *
  * <p>{@code GroupIds} and {@code Generation} define the ids of Raft groups, which also name the log directories
- * ({@code LogFiles}). {@code LogCopies} tracks every copy of a log, so that an erasure can delete it. {@code LogMemory}
- * derives each log's limits from the heap size.
+ * ({@code LogFiles}). {@code LogCopies} tracks every copy of a log, so that an erasure can delete it with
+ * {@code FileTrees}. {@code LogMemory} derives each log's limits from the heap size.
  */
 @NullMarked
 package io.blockdb.raft.log;

@@ -1,6 +1,7 @@
 package io.blockdb.raft.placement;
 
 import io.blockdb.io.FileSystem;
+import io.blockdb.raft.log.FileTrees;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -78,42 +79,11 @@ public final class ReplicaDirectories {
 
     /** Deletes what an unfinished deletion has left of a shard, and keeps its current replica. */
     public void deleteTrash(int shard) throws IOException {
-        deleteTree(trashOf(shard));
+        FileTrees.delete(disk, trashOf(shard));
     }
 
     /** Finishes a deletion that an earlier release began. */
     public void deleteFormerTrash() throws IOException {
-        deleteTree(shards.resolve(FORMER_TRASH));
-    }
-
-    /**
-     * Deletes a file or directory recursively, if it exists.
-     *
-     * @throws LinkedFilesException at a symbolic link. Deleting only the link would hide its target, and deleting the
-     *     target could destroy files that a copy of the data directory uses
-     */
-    public void deleteTree(Path path) throws IOException {
-        Path target = disk.linkTarget(path);
-        if (target != null) {
-            throw new LinkedFilesException(path, target);
-        }
-        if (disk.isDirectory(path)) {
-            for (String name : disk.list(path)) {
-                deleteTree(path.resolve(name));
-            }
-        }
-        if (disk.exists(path)) {
-            disk.delete(path);
-        }
-    }
-
-    /** A deletion has met a symbolic link. The message says what the operator must do. */
-    public static final class LinkedFilesException extends IOException {
-        private static final long serialVersionUID = 1;
-
-        LinkedFilesException(Path link, Path target) {
-            super(link + " is a symbolic link to " + target + ", which erasures no longer reach."
-                    + " Delete the target unless something else needs it, and then the link");
-        }
+        FileTrees.delete(disk, shards.resolve(FORMER_TRASH));
     }
 }

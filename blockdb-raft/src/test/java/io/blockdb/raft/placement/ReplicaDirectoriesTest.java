@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.FileSystem;
-import io.blockdb.raft.placement.ReplicaDirectories.LinkedFilesException;
+import io.blockdb.raft.log.FileTrees.LinkedFilesException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -38,6 +38,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class ServerConnectionsIT {
     private static final int MIB = 1 << 20;
 
+    /**
+     * How long a request may wait behind hundreds of others. It only detects a hang, so it must suffice on a busy
+     * machine. It is shorter than the server's {@code idle_timeout}: a server that recovers only by closing the stalled
+     * connections must fail.
+     */
+    private static final Duration BACKLOG_TIMEOUT = Duration.ofMinutes(5);
+
     @TempDir
     private Path temp;
 
@@ -48,7 +55,7 @@ final class ServerConnectionsIT {
     void start() throws IOException {
         Path settings = Files.writeString(
                 temp.resolve("settings.toml"),
-                "[limits]\nheader_timeout = \"3s\"\nbody_timeout = \"3s\"\nidle_timeout = \"60s\"\n");
+                "[limits]\nheader_timeout = \"3s\"\nbody_timeout = \"3s\"\nidle_timeout = \"20m\"\n");
         server = ServerProcess.start(temp, "--config", settings.toString());
     }
 
@@ -70,10 +77,8 @@ final class ServerConnectionsIT {
     }
 
     private void serves(String mark) {
-        try (BlockDbClient client = server.client()
-                .timeout(Duration.ofSeconds(30))
-                .retryFor(Duration.ZERO)
-                .build()) {
+        try (BlockDbClient client =
+                server.client().timeout(BACKLOG_TIMEOUT).retryFor(Duration.ZERO).build()) {
             for (int i = 0; i < 20; i++) {
                 client.put(Key.of(mark + i), "v" + i);
                 assertEquals("v" + i, client.get(Key.of(mark + i)).orElseThrow().text());
@@ -225,7 +230,7 @@ final class ServerConnectionsIT {
         serves("g");
         // The heap must last until the last request has its answer or its refusal.
         for (int i = 0; i < sockets.size(); i++) {
-            sockets.get(i).setSoTimeout(RawHttp.TIMEOUT_MILLIS);
+            sockets.get(i).setSoTimeout((int) BACKLOG_TIMEOUT.toMillis());
             String status = new String(sockets.get(i).getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
             assertTrue(status.matches("HTTP/1.1 (200|429)"), targets.get(i % targets.size()) + " got '" + status + "'");
         }
